@@ -1,0 +1,93 @@
+using System.Threading.Channels;
+
+namespace Quorate.Client.StateMachines;
+
+/// <summary>A command whose caller waits. The task completes with its outcome, and fails if the command has none.</summary>
+internal sealed class PendingCommand(ReadOnlyMemory<byte> bytes, CancellationToken token)
+    : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+{
+    public ReadOnlyMemory<byte> Bytes => bytes;
+
+    public bool IsCanceled => token.IsCancellationRequested;
+
+    public (object? Result, Exception? Thrown)? Outcome { get; set; }
+}
+
+/// <summary>Appends a copy's commands in order. Those that arrive during an append share the next record.</summary>
+internal sealed class CommandSender(MachineCopy copy)
+{
+    private const int RecordBytes = 64 * 1024;
+    private readonly Channel<PendingCommand> _queue = Channel.CreateUnbounded<PendingCommand>(new() { SingleReader = true });
+
+    /// <summary>Gets whether an append has succeeded, which proves that the user may write.</summary>
+    public bool HasWritten { get; private set; }
+
+    public void Enqueue(PendingCommand command) =>
+        ObjectDisposedException.ThrowIf(!_queue.Writer.TryWrite(command), typeof(QuorateStateMachine<>));
+
+    public void Close() => _queue.Writer.TryComplete();
+
+    public async Task RunAsync()
+    {
+        while (await _queue.Reader.WaitToReadAsync().ConfigureAwait(false))
+        {
+            var (id, commands) = (Guid.NewGuid(), new List<PendingCommand>());
+            try
+            {
+                var state = copy.State ?? await copy.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
+                copy.ThrowIfStopped();
+                Take(commands, RecordBytes);
+                if (commands.Count > 0)
+                    _ = CompleteAsync(id, commands, state, await AppendAsync(id, commands, state).ConfigureAwait(false));
+            }
+            catch (Exception failure)
+            {
+                // Commands behind an outage would otherwise wait for one timeout per record.
+                if (commands is [] || failure is QuorateUnavailableException { IsOutage: true })
+                    Take(commands, long.MaxValue);
+                End(id, commands, failure is OutOfMemoryException ? Unknown(failure.Message) : failure);
+            }
+        }
+    }
+
+    private void Take(List<PendingCommand> into, long maxBytes)
+    {
+        for (long bytes = 0; bytes < maxBytes && _queue.Reader.TryRead(out var next); bytes += next.Bytes.Length)
+            if (!next.IsCanceled)
+                into.Add(next);
+    }
+
+    private Task<long> AppendAsync(Guid id, List<PendingCommand> commands, MachineState state)
+    {
+        var record = new MachineRecord(id, state.Version > 0 ? state.Version : copy.Class.Version, copy.Store.Client.TestTime);
+        record.Commands.AddRange(commands.Select(static command => command.Bytes));
+        copy.Sent[id] = commands;
+        return copy.Store.Log.AppendAsync(record.ToBytes());
+    }
+
+    /// <summary>Returns the outcomes once local queries see the commands.</summary>
+    private async Task CompleteAsync(Guid id, List<PendingCommand> commands, MachineState state, long position)
+    {
+        HasWritten = true;
+        try
+        {
+            if (!await copy.ReachesAsync(state, position, CancellationToken.None).ConfigureAwait(false) || commands[^1].Outcome is null)
+                await copy.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
+            End(id, commands, commands[^1].Outcome is null ? Unknown("This copy has loaded a later snapshot, or restored data.") : null);
+        }
+        catch (Exception failure)
+        {
+            End(id, commands, Unknown(failure.Message));
+        }
+    }
+
+    private void End(Guid id, List<PendingCommand> commands, Exception? failure)
+    {
+        copy.Sent.TryRemove(id, out _);
+        foreach (var command in commands)
+            _ = failure is null ? command.TrySetResult() : command.TrySetException(failure);
+    }
+
+    private QuorateOutcomeUnknownException Unknown(string reason) =>
+        new($"The outcome of a command of {copy.Store} is unknown. It takes effect once or not at all; check before you retry. {reason}");
+}

@@ -1,0 +1,86 @@
+using System.Text.Json;
+
+namespace Quorate.Client.StateMachines;
+
+/// <summary>Registers a copy, and knows what the other open copies can read (state-machines.md §6).</summary>
+internal sealed class CopyRoster(MachineCopy copy, CommandSender sender) : IAsyncDisposable
+{
+    private QuorateRegistration<byte[]>? _registration;
+    private CopyEntry? _registered;
+    private bool _wasDenied;
+    private volatile Dictionary<string, string> _copyLackingName = [];
+
+    public List<CopyEntry> Others { get; private set; } = [];
+
+    /// <summary>Gets whether the user may only read. Further attempts to write would fill the audit log.</summary>
+    public bool IsReadOnly => _wasDenied && !sender.HasWritten;
+
+    /// <summary>Returns the highest version that all copies have, apart from those that have stopped at the current one.</summary>
+    public int CommonVersion(int current) =>
+        Others.Select(static other => other.Copy.Version).Where(version => version >= current).Append(copy.Class.Version).Min();
+
+    public async Task RefreshAsync(CancellationToken token)
+    {
+        var others = (await copy.Store.ReadCopiesAsync(token).ConfigureAwait(false)).FindAll(entry => entry.Copy.Name != copy.Name);
+        var lacking = new Dictionary<string, string>();
+        foreach (var other in others.Where(other => other.Copy.Version >= (copy.State?.Version ?? 0)))
+        foreach (string name in copy.Class.CommandNames.Split(' ').Except(other.CommandNames.Split(' ')))
+            lacking[name] = other.Copy.Name;
+        (Others, _copyLackingName) = (others, lacking);
+    }
+
+    public async Task RegisterAsync(long compared, CancellationToken token)
+    {
+        var entry = new CopyEntry(
+            new(copy.Name, copy.Class.Version, compared, copy.Problems.Summary),
+            copy.Class.StateNames,
+            copy.Class.CommandNames
+        );
+        if (entry == _registered || IsReadOnly)
+            return;
+        byte[] value = JsonSerializer.SerializeToUtf8Bytes(entry, MachineJson.Default.CopyEntry);
+        try
+        {
+            if (_registration is null)
+                _registration = await copy.Store.Copies.RegisterUpdatableAsync(copy.Name, value, token).ConfigureAwait(false);
+            else
+                await _registration.UpdateAsync(value, token).ConfigureAwait(false);
+            _registered = entry;
+        }
+        catch (QuorateNotAllowedException) when (!sender.HasWritten)
+        {
+            _wasDenied = true;
+        }
+    }
+
+    /// <summary>Refuses a class whose snapshots an open copy of the same version could not load.</summary>
+    public void CheckFields()
+    {
+        if (Others.Find(other => other.Copy.Version == copy.Class.Version && other.StateNames != copy.Class.StateNames) is { } found)
+            throw new QuorateConfigurationException(
+                $"Cannot open {copy.Store}: {copy.Class.State.Type} has other fields than the open copy {found.Copy.Name}, but the same "
+                    + $"version. If you have changed the class, mark it with [StateMachineVersion({copy.Class.Version + 1})]."
+            );
+    }
+
+    /// <summary>Refuses a command at which an open copy would stop.</summary>
+    public void CheckReadable(ReadOnlySpan<byte> command)
+    {
+        if (_copyLackingName is not { Count: > 0 } lacking)
+            return;
+        for (var json = Codec.Read(command); json.Read(); )
+            if (
+                json.TokenType == JsonTokenType.PropertyName
+                && json.GetString() is { } name
+                && lacking.TryGetValue(name, out string? other)
+                && json.Read()
+                && !Codec.IsEmpty(json)
+            )
+                throw new QuorateUnavailableException(
+                    $"Cannot execute this command on {copy.Store} yet: the open copy {other} does not know \"{name.TrimStart('$')}\". "
+                        + "Try again when all copies run this release."
+                );
+    }
+
+    public ValueTask DisposeAsync() => _registration?.DisposeAsync() ?? default;
+}

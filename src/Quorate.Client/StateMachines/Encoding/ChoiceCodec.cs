@@ -1,0 +1,47 @@
+using System.Text.Json;
+
+namespace Quorate.Client.StateMachines;
+
+/// <summary>Converts a value that has one of several known types, as <c>{"$Type": value}</c>. The usual type has no such tag.</summary>
+internal sealed class ChoiceCodec : Codec
+{
+    private readonly Codec? _usual;
+    private readonly Dictionary<string, Codec> _byTag = [];
+    private readonly Dictionary<Type, string> _tags = [];
+
+    public ChoiceCodec(Type type, Codec? usual)
+        : base(type) => (_usual, HasIdentity) = (usual, false);
+
+    public string Add(Codec choice)
+    {
+        string tag = _tags[choice.Type] = choice.Type.IsArray ? "$Array" : "$" + choice.Type.Name.Split('`')[0];
+        return _byTag.TryAdd(tag, choice)
+            ? tag
+            : throw new NotSupportedException($"{choice.Type} and {_byTag[tag].Type} have the same name. Rename one of them.");
+    }
+
+    public override void Write(GraphWriter graph, object value)
+    {
+        if (!_tags.TryGetValue(value.GetType(), out string? tag))
+        {
+            graph.Write(_usual ?? throw new NotSupportedException($"A {value.GetType()} cannot be stored as {Type}."), value);
+            return;
+        }
+        graph.Json.WriteStartObject();
+        graph.Json.WritePropertyName(tag);
+        graph.Write(_byTag[tag], value);
+        graph.Json.WriteEndObject();
+    }
+
+    public override object? Read(GraphReader graph, ref Utf8JsonReader json)
+    {
+        if (TryReadTag(ref json) is not { } tag)
+            return graph.Read(_usual ?? throw new JsonException($"The stored value is not a {Type}."), ref json);
+        object? value = graph.ReadNext(
+            _byTag.GetValueOrDefault(tag) ?? throw new JsonException($"The type {tag[1..]} is unknown."),
+            ref json
+        );
+        json.Read();
+        return value;
+    }
+}

@@ -1,0 +1,121 @@
+using System.Buffers;
+using System.Text.Json;
+
+namespace Quorate.Client.StateMachines;
+
+/// <summary>Converts the values of one declared type to JSON and back, without loss (state-machines.md §2).</summary>
+internal abstract class Codec(Type type)
+{
+    public const string UsesReflection = "A state machine finds its commands and fields by reflection.";
+    public const int MaxDepth = 1000;
+
+    public Type Type { get; } = type;
+
+    /// <summary>Gets whether nothing that a value refers to can change, so that it needs no copy.</summary>
+    public bool IsImmutable { get; protected set; }
+
+    /// <summary>Gets whether a second reference to a value is written as the offset of the first.</summary>
+    public bool HasIdentity { get; protected init; } = !type.IsValueType;
+
+    public static Utf8JsonReader Read(ReadOnlySpan<byte> bytes) => new(bytes, new JsonReaderOptions { MaxDepth = MaxDepth });
+
+    /// <summary>Determines whether the current value can be dropped by a class that does not have its field.</summary>
+    public static bool IsEmpty(in Utf8JsonReader json) =>
+        json.TokenType is JsonTokenType.Null or JsonTokenType.False || json.ValueSpan.SequenceEqual("0"u8);
+
+    public ReadOnlyMemory<byte> Encode(object? value, int expectedBytes = 256)
+    {
+        var bytes = new ArrayBufferWriter<byte>(expectedBytes);
+        using (var json = new Utf8JsonWriter(bytes, new() { SkipValidation = true, MaxDepth = MaxDepth }))
+            new GraphWriter(json).Write(this, value);
+        return bytes.WrittenMemory;
+    }
+
+    public object? Decode(ReadOnlySpan<byte> bytes)
+    {
+        var json = Read(bytes);
+        var graph = new GraphReader();
+        object? value = graph.ReadNext(this, ref json);
+        graph.Complete();
+        return value;
+    }
+
+    public object? Copy(object? value) => IsImmutable ? value : Decode(Encode(value).Span);
+
+    public abstract void Write(GraphWriter graph, object value);
+
+    /// <summary>Reads the value that begins with the current token, and stops at its last token.</summary>
+    public abstract object? Read(GraphReader graph, ref Utf8JsonReader json);
+
+    /// <summary>Moves to the name in <c>{"$name": value}</c> and returns it, or returns null for any other value.</summary>
+    protected static string? TryReadTag(ref Utf8JsonReader json)
+    {
+        var ahead = json;
+        if (json.TokenType != JsonTokenType.StartObject || !ahead.Read() || ahead.ValueSpan is not [(byte)'$', ..])
+            return null;
+        json = ahead;
+        return json.GetString();
+    }
+
+    protected void Expect(JsonTokenType token, in Utf8JsonReader json)
+    {
+        if (json.TokenType != token)
+            throw new JsonException($"The stored value is not a {Type}.");
+    }
+}
+
+/// <summary>Writes one graph of objects.</summary>
+internal sealed class GraphWriter(Utf8JsonWriter json)
+{
+    private readonly Dictionary<object, long> _offsets = new(ReferenceEqualityComparer.Instance);
+
+    public Utf8JsonWriter Json => json;
+
+    public void Write(Codec codec, object? value)
+    {
+        if (value is null)
+            json.WriteNullValue();
+        else if (codec.HasIdentity && _offsets.TryGetValue(value, out long offset))
+            json.WriteNumberValue(offset);
+        else if (json.CurrentDepth < Codec.MaxDepth)
+            codec.Write(this, value);
+        else
+            throw new NotSupportedException($"A {codec.Type} is nested more than {Codec.MaxDepth} levels deep. Refer to objects by key.");
+    }
+
+    /// <summary>Records an object whose first token was just written. Whether empty arrays are shared depends on the runtime.</summary>
+    public void Remember(object value)
+    {
+        if (value is not (ValueType or Array { Length: 0 }))
+            _offsets[value] = json.BytesCommitted + json.BytesPending;
+    }
+}
+
+/// <summary>Reads one graph of objects.</summary>
+internal sealed class GraphReader
+{
+    private readonly Dictionary<long, object> _objects = [];
+    private readonly List<Action> _deferred = [];
+
+    public object? ReadNext(Codec codec, ref Utf8JsonReader json)
+    {
+        json.Read();
+        return Read(codec, ref json);
+    }
+
+    public object? Read(Codec codec, ref Utf8JsonReader json) =>
+        json.TokenType switch
+        {
+            JsonTokenType.Null => null,
+            JsonTokenType.Number when codec.HasIdentity => _objects.GetValueOrDefault(json.GetInt64())
+                ?? throw new JsonException($"The stored value is not a {codec.Type}, or is an array that its own items refer to."),
+            _ => codec.Read(this, ref json),
+        };
+
+    public object Remember(long offset, object value) => value is ValueType ? value : _objects[offset] = value;
+
+    /// <summary>Delays filling a collection until its keys are complete, because a key can be part of a cycle.</summary>
+    public void Defer(Action fill) => _deferred.Add(fill);
+
+    public void Complete() => _deferred.ForEach(static fill => fill());
+}

@@ -1,0 +1,43 @@
+namespace Quorate.Client.StateMachines;
+
+internal enum Problem
+{
+    Stopped,
+    Stalled,
+    Mismatch,
+    NotRepeatable,
+    NotEncoded,
+    NotStored,
+    NotCompared,
+}
+
+/// <summary>Keeps the current problems of one copy, and reports each one once in the client's log and health.</summary>
+internal sealed class MachineProblems(MachineStore store) : IDisposable
+{
+    private readonly SortedDictionary<Problem, (string Text, IDisposable Report)> _current = [];
+    private bool _isDisposed;
+
+    public string? Summary { get; private set; }
+
+    public void Warn(string text) => store.Client.LogWarning($"The {store} {text}");
+
+    /// <summary>Reports a problem, or ends it if the text is null.</summary>
+    public void Set(Problem kind, string? text, Exception? cause = null)
+    {
+        lock (_current)
+        {
+            if (text is null && _current.Remove(kind, out var ended))
+                ended.Report.Dispose();
+            else if (text is not null && !_isDisposed && !_current.ContainsKey(kind))
+                _current[kind] = ($"The {store} {text}", store.Client.ReportProblem($"The {store} {text}", cause));
+            Summary = _current.Count == 0 ? null : string.Join(' ', _current.Values.Select(static problem => problem.Text));
+        }
+    }
+
+    public void Dispose()
+    {
+        _isDisposed = true;
+        foreach (var kind in Enum.GetValues<Problem>())
+            Set(kind, null);
+    }
+}

@@ -1,0 +1,205 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+
+namespace Quorate.Client.StateMachines;
+
+/// <summary>Applies records to the application's object (state-machines.md §4). One task applies, and any thread may query.</summary>
+internal sealed class MachineState(MachineClass type, Checkpoint start, string copyName, MachineProblems problems)
+{
+    private const int MinTailBytes = 1 << 20;
+    private const int MaxVerifiedBytes = 256 * 1024;
+    private const int UndosPerCheckpoint = 8;
+
+    [ThreadStatic]
+    private static bool s_isApplying;
+
+    private readonly Lock _gate = new();
+
+    /// <summary>The commands that have taken effect since the checkpoint.</summary>
+    private readonly List<(MachineRecord Record, int Index)> _tail = [];
+
+    /// <summary>The application's object, or null while it may contain part of a command.</summary>
+    private object? _object = type.State.Decode(start.Bytes.Span);
+    private DateTimeOffset _time = start.Info.Time;
+    private long _position = start.Info.Position;
+    private long _applyingSince;
+    private bool _hasWarnedOfUndo;
+
+    public static bool IsApplying => s_isApplying;
+
+    public long Position => Volatile.Read(ref _position);
+
+    /// <summary>Gets the position of the snapshot that this state was loaded from.</summary>
+    public long LoadedAt { get; } = start.Info.Position;
+
+    /// <summary>Gets or sets the position with which a read detects that the log was replaced.</summary>
+    public WatchPosition? Cursor { get; set; }
+
+    /// <summary>Gets the version whose rules apply, or 0 before the first record.</summary>
+    public int Version { get; private set; } = start.Info.Version;
+
+    public Checkpoint Checkpoint { get; private set; } = start;
+
+    public long CheckpointTimestamp { get; private set; } = Stopwatch.GetTimestamp();
+
+    /// <summary>Gets the recent checkpoints, for the comparison with stored snapshots.</summary>
+    public ConcurrentQueue<StateMachineSnapshot> Passed { get; } = new();
+
+    /// <summary>Gets the bytes of the records since the checkpoint, plus a share for each command that was undone.</summary>
+    public long TailBytes { get; private set; }
+
+    /// <summary>Gets the value of <see cref="TailBytes"/> at which a checkpoint is due.</summary>
+    public long TailLimit => Math.Max(MinTailBytes, Checkpoint.Bytes.Length / 2);
+
+    public bool IsStalled => Volatile.Read(ref _applyingSince) is not 0 and var since && Stopwatch.GetElapsedTime(since).TotalSeconds > 30;
+
+    /// <summary>Determines whether an exception comes from this process's condition, so that other copies may not throw it.</summary>
+    public static bool IsShortage(Exception? failure) =>
+        failure
+            is OutOfMemoryException
+                or InsufficientExecutionStackException
+                or ThreadInterruptedException
+                or FileLoadException
+                or TypeLoadException
+        || (
+            failure is AggregateException several
+                ? several.InnerExceptions.Any(IsShortage)
+                : failure is not null && IsShortage(failure.InnerException)
+        );
+
+    public bool TryQuery<TState, TResult>(Func<TState, TResult> query, Codec results, out TResult result)
+    {
+        lock (_gate)
+        {
+            result = _object is null ? default! : query((TState)_object);
+            if (!results.IsImmutable && results.Copy(result) is TResult copy)
+                result = copy;
+            return _object is not null;
+        }
+    }
+
+    /// <summary>Applies the next record. If this throws, the state must be discarded.</summary>
+    /// <param name="callers">The calls that wait for the record's commands, if this copy sent them.</param>
+    public void Apply(Message<byte[]> message, MachineRecord record, List<PendingCommand>? callers)
+    {
+        (s_isApplying, _applyingSince) = (true, Stopwatch.GetTimestamp());
+        try
+        {
+            Version = Math.Max(Version, record.Version);
+            if ((record.TestTime ?? message.Time) is var time && time > _time)
+                _time = time;
+            record = record with { Version = Version, TestTime = _time };
+            for (int index = 0; index < record.Commands.Count; index++)
+                Apply(record, index, callers?[index]);
+            if (record.Commands is [])
+                TakeCheckpoint(message.Position, record.Id);
+            else
+                TailBytes += message.Value.Length;
+            Volatile.Write(ref _position, message.Position);
+        }
+        finally
+        {
+            (s_isApplying, _applyingSince) = (false, 0);
+        }
+    }
+
+    private static StateMachineContext ContextOf(MachineRecord record, int index) =>
+        new(record.TestTime!.Value, record.Version, record.Id) { Index = index };
+
+    private void Apply(MachineRecord record, int index, PendingCommand? caller)
+    {
+        object command = type.Commands.Decode(record.Commands[index].Span)!;
+        lock (_gate)
+        {
+            if (TryApply(command, ContextOf(record, index), caller))
+                _tail.Add((record, index));
+            else
+                Undo(command);
+        }
+    }
+
+    private bool TryApply(object command, StateMachineContext context, PendingCommand? caller)
+    {
+        (object state, _object) = (_object!, null);
+        try
+        {
+            object? result = type.Apply(state, command, context);
+            _object = state;
+            caller?.Outcome = (type.CopyResult(command, result), null);
+        }
+        catch (Exception failure) when (!IsShortage(failure))
+        {
+            caller?.Outcome = (
+                null,
+                _object is null
+                    ? failure
+                    : new QuorateException($"The command was applied, but its result cannot be copied. {failure.Message}", failure)
+            );
+        }
+        return _object is not null;
+    }
+
+    private void Undo(object command)
+    {
+        _applyingSince = Stopwatch.GetTimestamp();
+        _object = Rebuild();
+        TailBytes += (Checkpoint.Bytes.Length + _tail.Count) / 2 / UndosPerCheckpoint;
+        if (_hasWarnedOfUndo || Checkpoint.Bytes.Length < MinTailBytes)
+            return;
+        _hasWarnedOfUndo = true;
+        problems.Warn(
+            $"paused for {Stopwatch.GetElapsedTime(_applyingSince).TotalMilliseconds:0} ms to undo a {command.GetType().Name} that threw an "
+                + "exception. Return expected refusals as results, which need no undo."
+        );
+    }
+
+    private object Rebuild()
+    {
+        object state = type.State.Decode(Checkpoint.Bytes.Span)!;
+        foreach (var (record, index) in _tail)
+            type.Apply(state, type.Commands.Decode(record.Commands[index].Span)!, ContextOf(record, index));
+        return state;
+    }
+
+    /// <summary>Continues with the decoded state, so that this copy equals one that loads the snapshot, even in the order of a set.</summary>
+    private void TakeCheckpoint(long position, Guid id)
+    {
+        try
+        {
+            var bytes = type.State.Encode(_object, (int)Math.Min(Checkpoint.Bytes.Length + TailBytes + 4096, Array.MaxLength));
+            object decoded = type.State.Decode(bytes.Span)!;
+            if (bytes.Length + TailBytes <= MaxVerifiedBytes)
+                VerifyRepeatable(bytes);
+            lock (_gate)
+                _object = decoded;
+            _tail.Clear();
+            (TailBytes, CheckpointTimestamp) = (0, Stopwatch.GetTimestamp());
+            Checkpoint = new(new(position, id, _time, Version, bytes.Length, Checkpoint.HashOf(bytes), copyName), bytes);
+            Passed.Enqueue(Checkpoint.Info);
+            if (Passed.Count > 256)
+                Passed.TryDequeue(out _);
+            problems.Set(Problem.NotEncoded, null);
+        }
+        catch (Exception failure) when (!IsShortage(failure))
+        {
+            problems.Set(Problem.NotEncoded, $"cannot take a snapshot of its state, so its log grows. {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>Finds a command that is not deterministic even if there is only one copy, as during development.</summary>
+    private void VerifyRepeatable(ReadOnlyMemory<byte> expected)
+    {
+        const string Text =
+            "reached another state when it repeated its commands. Take the time and random values from StateMachineContext, read no "
+            + "static data, and do not change the state in a query.";
+        try
+        {
+            if (!type.State.Encode(Rebuild()).Span.SequenceEqual(expected.Span))
+                problems.Set(Problem.NotRepeatable, Text);
+        }
+        catch (Exception failure) when (!IsShortage(failure))
+        {
+            problems.Set(Problem.NotRepeatable, Text, failure);
+        }
+    }
+}

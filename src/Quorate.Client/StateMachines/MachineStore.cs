@@ -1,0 +1,131 @@
+using System.Globalization;
+using System.IO.Compression;
+using System.Text.Json;
+
+namespace Quorate.Client.StateMachines;
+
+/// <summary>Reads and writes the primitives of one state machine (state-machines.md §3).</summary>
+internal sealed class MachineStore
+{
+    private const string Suffix = ":state-machine";
+    private const int PieceBytes = 512 * 1024;
+    private readonly QuorateGroup _group;
+    private readonly QuorateVariable<byte[]> _catalog;
+    private readonly QuorateMap<string, byte[]> _pieces;
+
+    /// <summary>Keeps map entries in the log's partition, also in a group that is partitioned by key.</summary>
+    private readonly string _tag;
+
+    public MachineStore(QuorateGroup group, string name, ExclusiveGrant? fence = null)
+    {
+        ArgumentNullException.ThrowIfNull(group);
+        ArgumentNullException.ThrowIfNull(name);
+        if (!IsValid(name))
+            throw new ArgumentException(
+                "The name must not be empty, start with a colon, or have braces, quotes or control characters.",
+                nameof(name)
+            );
+        (_group, Name, _tag) = (group, name, $"{{{name.Split(':')[0]}}}");
+        Log = View(group.GetLog<byte[]>(name + Suffix));
+        Copies = View(group.GetMap<string, byte[]>(name + Suffix + ":use-reserve"));
+        _catalog = View(group.GetVariable<byte[]>(Copies.Name));
+        _pieces = View(group.GetMap<string, byte[]>(Log.Name));
+
+        T View<T>(T data)
+            where T : QuorateData<T> => (fence is null ? data : data.FencedBy(fence)).WithReads(ReadConsistency.Linearizable);
+    }
+
+    public string Name { get; }
+
+    public QuorateLog<byte[]> Log { get; }
+
+    public QuorateMap<string, byte[]> Copies { get; }
+
+    public QuorateLock Lock => _group.GetLock(Log.Name);
+
+    public QuorateClientContext Client => _group.Context;
+
+    /// <summary>Gets the arguments that select this machine on the command line.</summary>
+    public string Arguments => _group.Name == "default" ? Name : $"{Name} --group {_group.Name}";
+
+    public static string? NameOf(string log) =>
+        log.EndsWith(Suffix, StringComparison.Ordinal) && log[..^Suffix.Length] is var name && IsValid(name) ? name : null;
+
+    public MachineStore FencedBy(ExclusiveGrant grant) => new(_group, Name, grant);
+
+    public async Task<Catalog> ReadCatalogAsync(CancellationToken token) => Parse(await _catalog.GetAsync(token).ConfigureAwait(false));
+
+    public async Task<Catalog> UpdateCatalogAsync(Func<Catalog, Catalog> change, CancellationToken token)
+    {
+        return Parse(await _catalog.UpdateAsync(Change, token).ConfigureAwait(false));
+
+        byte[] Change(Versioned<byte[]>? stored) => JsonSerializer.SerializeToUtf8Bytes(change(Parse(stored)), MachineJson.Default.Catalog);
+    }
+
+    public async Task<List<CopyEntry>> ReadCopiesAsync(CancellationToken token)
+    {
+        var copies = new List<CopyEntry>();
+        await foreach (var entry in Copies.ReadAllAsync(token).ConfigureAwait(false))
+            copies.Add(JsonSerializer.Deserialize(entry.Value, MachineJson.Default.CopyEntry)!);
+        return copies;
+    }
+
+    /// <summary>Determines whether a checkpoint is in the log, which proves that its state belongs to this log's history.</summary>
+    public async Task<bool> ContainsAsync(StateMachineSnapshot snapshot, CancellationToken token) =>
+        await Log.GetAsync(snapshot.Position, token).ConfigureAwait(false) is { } record
+        && MachineRecord.Parse(record.Value).Id == snapshot.Id;
+
+    /// <summary>Returns null if a piece is missing or damaged.</summary>
+    public async Task<Checkpoint?> ReadAsync(StateMachineSnapshot snapshot, CancellationToken token)
+    {
+        byte[] bytes = new byte[snapshot.Bytes];
+        for (int offset = 0; offset < bytes.Length; offset += PieceBytes)
+        {
+            byte[]? piece = await _pieces.GetValueOrDefaultAsync(KeyOf(snapshot.Position, offset), token).ConfigureAwait(false);
+            if (!BrotliDecoder.TryDecompress(piece, bytes.AsSpan(offset), out _))
+                return null;
+        }
+        return Checkpoint.HashOf(bytes) == snapshot.Hash ? new(snapshot, bytes) : null;
+    }
+
+    public async Task WritePiecesAsync(Checkpoint checkpoint, CancellationToken token)
+    {
+        for (int offset = 0; offset < checkpoint.Bytes.Length; offset += PieceBytes)
+        {
+            using var piece = new MemoryStream();
+            using (var compressor = new BrotliStream(piece, CompressionLevel.Fastest))
+                compressor.Write(checkpoint.Bytes.Span.Slice(offset, Math.Min(PieceBytes, checkpoint.Bytes.Length - offset)));
+            await _pieces.SetAsync(KeyOf(checkpoint.Info.Position, offset), piece.ToArray(), token).ConfigureAwait(false);
+        }
+    }
+
+    public Task RemovePiecesAfterAsync(long position, CancellationToken token) => _pieces.From(KeyOf(position + 1, 0)).DeleteAsync(token);
+
+    /// <summary>Removes the older snapshots and records. The catalog changes last, so that an interrupted removal is repeated.</summary>
+    public async Task<Catalog> TrimAsync(long before, CancellationToken token)
+    {
+        await _pieces.Until(KeyOf(before, 0)).DeleteAsync(token).ConfigureAwait(false);
+        await Log.TrimAsync(before, token).ConfigureAwait(false);
+        return await UpdateCatalogAsync(
+                catalog => catalog with { Snapshots = Array.FindAll(catalog.Snapshots, one => one.Position >= before) },
+                token
+            )
+            .ConfigureAwait(false);
+    }
+
+    public async Task DeleteAsync(CancellationToken token)
+    {
+        await _pieces.DeleteAsync(token).ConfigureAwait(false);
+        await _catalog.DeleteAsync(token).ConfigureAwait(false);
+        await _group.PurgePrimitiveAsync(QuoratePrimitiveKind.Log, Log.Name, token).ConfigureAwait(false);
+    }
+
+    public override string ToString() => $"state machine \"{Name}\"";
+
+    private static bool IsValid(string name) => name is [not ':', ..] && !name.Any(static c => c is '{' or '}' or '"' || char.IsControl(c));
+
+    private static Catalog Parse(Versioned<byte[]>? stored) =>
+        stored is null ? new([]) : JsonSerializer.Deserialize(stored.Value, MachineJson.Default.Catalog)!;
+
+    private string KeyOf(long position, int offset) => string.Create(CultureInfo.InvariantCulture, $"{_tag}{position:D19}/{offset:D10}");
+}

@@ -1,0 +1,62 @@
+namespace Quorate.Client.StateMachines;
+
+/// <summary>Compares a copy's checkpoints with the stored snapshots, and records a mismatch (state-machines.md §5).</summary>
+internal sealed class SnapshotComparer(MachineCopy copy, CopyRoster roster)
+{
+    private readonly WeakReference<MachineState?> _state = new(null);
+    private (StateMachineSnapshot Snapshot, string Text)? _found;
+
+    public long Position { get; private set; }
+
+    /// <summary>Reads the catalog, and returns it with this copy's mismatch, if it has one.</summary>
+    public async Task<Catalog> CompareAsync(MachineState state, CancellationToken token)
+    {
+        if (!_state.TryGetTarget(out var earlier) || earlier != state)
+            (Position, _found) = (state.LoadedAt, null);
+        _state.SetTarget(state);
+        var catalog = await copy.Store.ReadCatalogAsync(token).ConfigureAwait(false);
+        if (state.LoadedAt < catalog.RepairedAt)
+            return catalog;
+        foreach (var stored in catalog.Snapshots.Where(one => one.Position > Position && one.Position <= state.Position))
+        {
+            if (_found is null && await DiffersAsync(state, stored, token).ConfigureAwait(false))
+                _found = (stored, $"Copy {copy.Name} differs from copy {stored.Copy} at position {stored.Position}.");
+            Position = stored.Position;
+        }
+        if (_found is not null && catalog.Mismatch is null)
+            catalog = roster.IsReadOnly
+                ? AddMismatch(catalog)
+                : await copy.Store.UpdateCatalogAsync(AddMismatch, token).ConfigureAwait(false);
+        copy.Problems.Set(Problem.Mismatch, catalog.Mismatch is null ? null : Describe(catalog.Mismatch));
+        return catalog;
+    }
+
+    private Catalog AddMismatch(Catalog catalog) =>
+        _found is var (snapshot, text) && snapshot.Position > catalog.RepairedAt
+            ? catalog with
+            {
+                Mismatch = catalog.Mismatch ?? text,
+            }
+            : catalog;
+
+    private string Describe(string mismatch) =>
+        $"has copies that differ, and its log is not trimmed. {mismatch} A command is not deterministic, a query has changed the state, or "
+        + $"a rule has changed without a test of the context's Version. Correct that, and run `quorate state-machine repair {copy.Store.Arguments} --keep COPY`.";
+
+    /// <summary>A snapshot of an older class has other fields, so it is encoded again before it counts as different.</summary>
+    private async Task<bool> DiffersAsync(MachineState state, StateMachineSnapshot stored, CancellationToken token)
+    {
+        if (state.Passed.FirstOrDefault(one => one.Id == stored.Id) is not { } own || own.Hash == stored.Hash)
+            return false;
+        if (await copy.Store.ReadAsync(stored, token).ConfigureAwait(false) is not { } snapshot)
+            return stored.Version == copy.Class.Version;
+        try
+        {
+            return Checkpoint.HashOf(copy.Class.State.Encode(copy.Class.State.Decode(snapshot.Bytes.Span))) != own.Hash;
+        }
+        catch (Exception unreadable) when (!MachineState.IsShortage(unreadable))
+        {
+            return true; // the other copy has data that this class cannot hold
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using Quorate.Client.StateMachines;
+
+namespace Quorate.Client.Tests.StateMachines;
+
+[Trait("Tier", "Slow")]
+public class DeploymentTests : MachineTest
+{
+    [Fact]
+    public async Task A_new_rule_applies_once_the_last_old_copy_has_closed()
+    {
+        var (old, next) = (await OpenAsync<Bank>(), await OpenAsync<WithFee>());
+        Assert.Equal(10, await next.ExecuteAsync(new Deposit("ada", 10)));
+        await old.CheckpointAsync();
+        await UntilComparedAsync();
+        Assert.Empty(Client.Context.Problems);
+
+        await old.DisposeAsync();
+        await Wait.UntilAsync(async () => (await InfoAsync()).Snapshots[^1].Version == 2);
+        Assert.Equal(19, await next.ExecuteAsync(new Deposit("ada", 10)));
+        Assert.Contains("Deploy the newer release", (await Assert.ThrowsAsync<QuorateException>(OpenAsync<Bank>)).Message);
+    }
+
+    [Fact]
+    public async Task A_new_rule_that_ignores_the_version_is_reported()
+    {
+        var (old, next) = (await OpenAsync<Bank>(), await OpenAsync<Careless>());
+        await next.ExecuteAsync(new Deposit("ada", 10));
+        await old.DisposeAsync();
+        await Wait.UntilAsync(async () => (await InfoAsync()).Mismatch is not null);
+    }
+
+    [Fact]
+    public async Task A_new_rule_does_not_change_the_commands_of_copies_that_have_closed()
+    {
+        await using (var old = await OpenAsync<Bank>())
+            await old.ExecuteAsync(new Deposit("ada", 10));
+        Assert.Equal(19, await (await OpenAsync<Careless>()).ExecuteAsync(new Deposit("ada", 10)));
+    }
+
+    [Fact]
+    public async Task A_new_command_is_refused_while_an_old_copy_is_open_and_that_copy_never_skips_one()
+    {
+        var (old, next) = (await OpenAsync<Bank>(), await OpenAsync<Closing>());
+        await next.ExecuteAsync(new Deposit("ada", 10));
+        var refusal = await Assert.ThrowsAsync<QuorateUnavailableException>(() => next.ExecuteAsync(new Close("ada")));
+        Assert.Contains(old.CopyName, refusal.Message);
+
+        var sent = new MachineRecord(Guid.NewGuid(), 1, null) { Commands = { new MachineClass(typeof(Closing)).Encode(new Close("ada")) } };
+        await using (await Client.GetLock(Log.Name).AcquireAsync())
+        {
+            await Log.AppendAsync(sent.ToBytes());
+            Assert.Contains(
+                "Close is unknown",
+                (await Assert.ThrowsAsync<QuorateException>(() => old.QueryAsync(b => b.Balances.Count))).Message
+            );
+            Assert.Throws<QuorateException>(() => old.QueryLocal(b => b.Balances.Count));
+            await Assert.ThrowsAsync<QuorateException>(() => old.ExecuteAsync(new Deposit("bob", 1)));
+        }
+
+        await next.CheckpointAsync();
+        await Wait.UntilAsync(() => Client.Context.Problems is []);
+        Assert.Empty(await old.QueryAsync(b => b.Balances));
+    }
+
+    [Fact]
+    public async Task A_new_field_needs_a_new_version_while_an_old_copy_is_open()
+    {
+        var old = await OpenAsync<Bank>();
+        Assert.Contains(
+            "[StateMachineVersion(2)]",
+            (await Assert.ThrowsAsync<QuorateConfigurationException>(OpenAsync<WithField>)).Message
+        );
+        await old.DisposeAsync();
+        await Wait.UntilAsync(async () => (await InfoAsync()).Copies is []);
+        Assert.Empty((await OpenAsync<WithField>()).QueryLocal(b => b.Fees));
+    }
+
+    private class WithField : Bank
+    {
+        public List<long> Fees { get; } = [];
+    }
+
+    [StateMachineVersion(2)]
+    private sealed class WithFee : WithField
+    {
+        public override long Apply(Deposit deposit, StateMachineContext context) =>
+            base.Apply(context.Version < 2 ? deposit : deposit with { Amount = deposit.Amount - 1 }, context);
+    }
+
+    [StateMachineVersion(2)]
+    private sealed class Careless : Bank
+    {
+        public override long Apply(Deposit deposit, StateMachineContext context) =>
+            base.Apply(deposit with { Amount = deposit.Amount - 1 }, context);
+    }
+}
