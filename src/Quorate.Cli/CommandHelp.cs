@@ -21,6 +21,7 @@ internal static class CommandHelp
                 "counter",
                 "variable",
                 "queue",
+                "services",
                 "jobs",
                 "gossip",
                 "publish",

@@ -132,6 +132,7 @@ internal static class Examples
             "quorate counter" or "quorate counter add" => ["quorate counter add visits", "quorate counter add visits 10"],
             "quorate queue" or "quorate queue list" => ["quorate queue list mails", "quorate queue dead list mails"],
             "quorate queue dead" or "quorate queue dead list" => ["quorate queue dead list mails", "quorate queue dead list mails --json"],
+            "quorate services" => ["quorate services", "quorate services --json"],
             "quorate jobs" => ["quorate jobs", "quorate jobs --json"],
             "quorate jobs run" or "quorate jobs pause" or "quorate jobs resume" or "quorate jobs remove" => [$"{path} NightlyReport"],
             "quorate queue dead retry" => ["quorate queue dead retry mails 4294967301 4294967305", "quorate queue dead retry mails --all"],

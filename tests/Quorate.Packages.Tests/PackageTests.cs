@@ -76,6 +76,7 @@ public class PackageTests(PackageFeed feed)
     [Theory]
     [InlineData("Jobs", "Cronos")]
     [InlineData("Orleans", "Microsoft.Orleans.Reminders", "Microsoft.Orleans.Runtime")]
+    [InlineData("ServiceDiscovery", "Microsoft.Extensions.ServiceDiscovery")]
     [InlineData("SignalR")]
     public void An_integration_depends_only_on_the_client_and_its_framework(string name, params string[] packages)
     {

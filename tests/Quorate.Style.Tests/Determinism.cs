@@ -128,6 +128,7 @@ public sealed class Determinism
         "Quorate.Hosting.Aspire/",
         "Quorate.Jobs/",
         "Quorate.Orleans/",
+        "Quorate.ServiceDiscovery/",
         "Quorate.SignalR/",
         "Quorate.Cli/",
         "Quorate.Commands/",

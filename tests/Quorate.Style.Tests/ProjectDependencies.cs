@@ -29,6 +29,7 @@ public static class ProjectDependencies
         ["Quorate.AspNetCore"] = ["Quorate.Client"],
         ["Quorate.Jobs"] = ["Quorate.Client"],
         ["Quorate.Orleans"] = ["Quorate.Client"],
+        ["Quorate.ServiceDiscovery"] = ["Quorate.Client"],
         ["Quorate.SignalR"] = ["Quorate.Client"],
         ["Quorate.Hosting.Aspire"] = ["Quorate.Cli"],
     };
@@ -42,6 +43,7 @@ public static class ProjectDependencies
         "Quorate.Hosting.Aspire",
         "Quorate.Jobs",
         "Quorate.Orleans",
+        "Quorate.ServiceDiscovery",
     ];
 
     /// <summary>The one exception: the framework cannot read ZooKeeper's Snappy snapshots.</summary>

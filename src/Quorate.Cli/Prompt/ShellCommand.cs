@@ -109,6 +109,7 @@ internal static class ShellCommand
                 LockCommand.Create(),
                 HolderCommand.Create(),
                 QueueCommand.Create(),
+                ServicesCommand.Create(),
                 JobsCommand.Create(),
                 PrimitiveCommands.List(),
                 PrimitiveCommands.Delete(),

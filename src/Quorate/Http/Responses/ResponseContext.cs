@@ -49,6 +49,8 @@ internal abstract record ResponseJson;
 [JsonSerializable(typeof(QueueListingJson))]
 [JsonSerializable(typeof(RecordedChangeJson))]
 [JsonSerializable(typeof(RevocationJson))]
+[JsonSerializable(typeof(ServiceInstanceJson))]
+[JsonSerializable(typeof(ServicesJson))]
 [JsonSerializable(typeof(SessionHoldersJson))]
 [JsonSerializable(typeof(SessionJson))]
 [JsonSerializable(typeof(SessionPageJson))]

@@ -15,6 +15,7 @@ internal static class CallSite
         "Quorate.DistributedLock",
         "Quorate.Jobs",
         "Quorate.Orleans",
+        "Quorate.ServiceDiscovery",
         "Quorate.SignalR",
     ];
 

@@ -547,6 +547,24 @@ export interface Revocation {
   releaseSeconds: number;
 }
 
+export interface ServiceEndpoint {
+  name: string;
+  url: string;
+}
+
+export interface ServiceInstance {
+  service: string;
+  scope: string;
+  key: string;
+  machine: string;
+  state: string;
+  endpoints: ServiceEndpoint[];
+}
+
+export interface Services {
+  instances: ServiceInstance[];
+}
+
 export interface Session {
   id: string;
   group: string;

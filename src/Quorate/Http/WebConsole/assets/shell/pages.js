@@ -7,6 +7,7 @@ import { Manual } from '../views/manual/manual.js';
 import { Maps } from '../views/maps/maps.js';
 import { Overview } from '../views/overview/overview.js';
 import { Queues } from '../views/queues/queues.js';
+import { Services } from '../views/services/services.js';
 import { Znodes } from '../views/znodes/znodes.js';
 
 /**
@@ -28,6 +29,7 @@ const all = [
   { id: 'locks', title: 'Locks', section: 'Coordination', view: Locks, icon: 'M3 7h10v7H3zM5 7V5a3 3 0 0 1 6 0v2' },
   { id: 'queues', title: 'Queues', section: 'Coordination', view: Queues, icon: 'M2 4v8M5.5 4v8M9 8h6M12 5l3 3-3 3' },
   { id: 'jobs', title: 'Jobs', section: 'Coordination', view: Jobs, icon: 'M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2zM8 5v3l2 2' },
+  { id: 'services', title: 'Services', section: 'Coordination', view: Services, icon: 'M1 8h14M6 8l4-5h5M6 8l4 5h5' },
   { id: 'clients', title: 'Clients', section: 'Coordination', view: Clients, icon: 'M2 3h12v8H2zM5 14h6M8 11v3' },
   { id: 'manual', title: 'Manual', section: 'Help', view: Manual, icon: 'M8 4L2 3v9l6 1 6-1V3zM8 4v9' },
 ];

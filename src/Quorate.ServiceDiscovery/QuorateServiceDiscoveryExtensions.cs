@@ -1,0 +1,85 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Http;
+using Microsoft.Extensions.ServiceDiscovery;
+using Quorate.ServiceDiscovery;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Provides extension methods that register and find services. They need <c>AddQuorate</c> or <c>AddQuorateClient</c>.</summary>
+public static class QuorateServiceDiscoveryExtensions
+{
+    /// <summary>
+    /// Offers this instance's addresses to callers once it has started, and while its health checks pass. The instance withdraws before its
+    /// server stops accepting requests.
+    /// </summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="name">The case-insensitive name of the service, such as "orders" for <c>http://orders</c>.</param>
+    /// <param name="configure">A callback that configures the registration.</param>
+    /// <returns>The service collection.</returns>
+    /// <exception cref="ArgumentException">The name is not a host name without dots.</exception>
+    public static IServiceCollection AddQuorateServiceRegistration(
+        this IServiceCollection services,
+        string name,
+        Action<QuorateServiceRegistrationOptions>? configure = null
+    )
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        if (!ServiceName.IsValid(name))
+            throw new ArgumentException($"\"{name}\" cannot be the name of a service. {ServiceName.Rule}", nameof(name));
+        name = name.ToLowerInvariant();
+        services
+            .AddOptions<QuorateServiceRegistrationOptions>(name)
+            .Configure<IConfiguration>(
+                (o, settings) => o.Address ??= settings[$"ServiceRegistration:{name}:Address"] ?? settings["ServiceRegistration:Address"]
+            )
+            .Configure(configure ?? (static _ => { }))
+            .Validate(
+                static o =>
+                    o
+                        is {
+                            HealthCheckPeriod: { TotalMilliseconds: >= 1, TotalDays: <= 1 },
+                            HealthCheckTimeout: { TotalMilliseconds: >= 1, TotalDays: <= 1 }
+                        },
+                $"HealthCheckPeriod and HealthCheckTimeout of the service {name} must be between a millisecond and a day."
+            )
+            .Validate(
+                static o => o.DrainDelay is { Ticks: >= 0, TotalDays: <= 1 },
+                $"DrainDelay of the service {name} must be between zero and a day."
+            );
+        services.AddSingleton(new RegisteredName(name));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, RegistrationService>());
+        return services;
+    }
+
+    /// <summary>
+    /// Resolves URLs such as <c>http://orders</c> to the registered instances, in all clients of <see cref="IHttpClientFactory"/>. For
+    /// YARP, also call <c>AddServiceDiscoveryDestinationResolver</c>.
+    /// </summary>
+    /// <remarks>
+    /// Endpoints in the configuration section <c>Services</c> take precedence, and other hosts are resolved by DNS as usual. Add
+    /// <c>AddStandardResilienceHandler</c> to a client, so that it retries the requests that it sent to a crashed instance.
+    /// </remarks>
+    /// <param name="services">The service collection.</param>
+    /// <param name="configure">A callback that configures the provider.</param>
+    /// <returns>The service collection.</returns>
+    public static IServiceCollection AddQuorateServiceEndpointProvider(
+        this IServiceCollection services,
+        Action<QuorateServiceEndpointProviderOptions>? configure = null
+    )
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        services
+            .AddOptions<QuorateServiceEndpointProviderOptions>()
+            .Configure(configure ?? (static _ => { }))
+            .Validate(static o => o.GracePeriod > TimeSpan.Zero, "The GracePeriod of service discovery must be positive.");
+        services.AddHttpClient().AddServiceDiscovery(); // providers are asked in the order of their registration
+        services.TryAddSingleton<ServiceDirectory>();
+        services.TryAddSingleton<RegistryWatcher>();
+        services.AddHostedService(static provider => provider.GetRequiredService<RegistryWatcher>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IServiceEndpointProviderFactory, EndpointProviderFactory>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IHttpMessageHandlerBuilderFilter, FailoverFilter>());
+        return services;
+    }
+}

@@ -1,0 +1,179 @@
+using System.Text;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.ServiceDiscovery;
+
+namespace Quorate.Integrations.Tests.Services;
+
+public sealed class ResolutionTests : IAsyncLifetime, IAsyncDisposable
+{
+    private readonly QuorateClient _client;
+    private readonly ServiceHosts _hosts;
+
+    public ResolutionTests()
+    {
+        _client = QuorateInMemory.Start(out string address);
+        _hosts = new(address);
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+
+    public async ValueTask DisposeAsync()
+    {
+        await _hosts.DisposeAsync();
+        await _client.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task The_two_lines_suffice_even_if_the_service_starts_after_the_first_lookup()
+    {
+        var caller = await _hosts.StartCallerAsync();
+        Assert.Empty(await caller.ListAsync());
+        string[] urls = [.. (await _hosts.StartOrdersAsync()).Urls, .. (await _hosts.StartOrdersAsync()).Urls];
+        await caller.ExpectAsync(urls);
+
+        Assert.NotEqual(await caller.Http().GetStringAsync("http://ORDERS"), await caller.Http().GetStringAsync("http://orders/a?b"));
+        Assert.NotEmpty(await caller.Http().GetStringAsync("https+http://orders"));
+        Assert.Equal(urls.Order(), await caller.ListAsync("Orders"));
+        Assert.Empty(_hosts.Log.Messages());
+    }
+
+    [Fact]
+    public async Task The_first_scheme_with_endpoints_is_used_and_an_IP_address_gets_the_name_for_TLS()
+    {
+        await _hosts.StartOrdersAsync("ServiceRegistration:Address=http://192.0.2.1; https://192.0.2.1; named=https://node");
+        var caller = await _hosts.StartCallerAsync();
+        async Task<string?> HostOf(string url) => (await caller.ResolveAsync(url)).Endpoints[0].Features.Get<IHostNameFeature>()?.HostName;
+
+        await caller.ExpectAsync(["https://192.0.2.1"], "https+http://orders");
+        await caller.ExpectAsync(["http://192.0.2.1"]);
+        Assert.Equal("orders", await HostOf("https://orders"));
+        Assert.Null(await HostOf("https://_named.orders"));
+        Assert.Empty(await caller.ListAsync("http://_named.orders"));
+        Assert.True(_hosts.Log.Contains("No endpoint matches"));
+    }
+
+    [Fact]
+    public async Task Other_hosts_pass_through_while_Quorate_is_down()
+    {
+        var caller = await _hosts.StartCallerAsync($"ConnectionStrings:quorate=127.0.0.1:{Ports.Free()}");
+        var factory = caller.Services.GetServices<IServiceEndpointProviderFactory>().Last();
+        bool IsAsked(string url) => ServiceEndpointQuery.TryParse(url, out var query) && factory.TryCreateProvider(query, out _);
+
+        Assert.True(IsAsked("http://intranet"));
+        Assert.DoesNotContain(["https://example.com", "http://localhost", "http://[::1]", "http://search:9200"], IsAsked);
+        Assert.NotEmpty(await caller.Http().GetStringAsync(caller.Urls.Single()));
+        Assert.IsType<System.Net.DnsEndPoint>(
+            Assert.Single((await caller.ResolveAsync("http://intranet").WaitAsync(Wait.Timeout)).Endpoints).EndPoint
+        );
+    }
+
+    [Fact]
+    public async Task Configuration_takes_precedence_in_either_order()
+    {
+        await PutAsync("a", "http://127.0.0.1:1");
+        const string Setting = "Services:orders:http=http://127.0.0.1:2";
+        var reversed = await _hosts.StartAsync(static s => s.AddQuorateServiceEndpointProvider().AddServiceDiscovery(), Setting);
+
+        Assert.Equal(["http://127.0.0.1:2"], await reversed.ListAsync());
+        Assert.Equal(["http://127.0.0.1:2"], await (await _hosts.StartCallerAsync(Setting)).ListAsync());
+    }
+
+    [Fact]
+    public async Task Malformed_entries_and_loopback_addresses_of_other_machines_are_ignored()
+    {
+        foreach (
+            string value in new[]
+            {
+                "x",
+                "null",
+                "{}",
+                """{"service":"orders","instance":"","machine":"","state":"ready","endpoints":[null]}""",
+            }
+        )
+            await Map.SetAsync(value, Encoding.UTF8.GetBytes(value));
+        await PutAsync("relative", "path");
+        await PutAsync("remote", "http://localhost:1", machine: "elsewhere");
+        await PutAsync("valid", "http://127.0.0.1:2");
+
+        await (await _hosts.StartCallerAsync()).ExpectAsync(["http://127.0.0.1:2"]);
+        Assert.True(_hosts.Log.Contains("is not a service instance"));
+    }
+
+    [Fact]
+    public async Task A_lost_entry_stays_while_it_responds_until_it_withdraws_or_its_grace_period_ends()
+    {
+        var caller = await _hosts.StartAsync(static s =>
+            s.AddQuorateServiceEndpointProvider(static o => o.GracePeriod = TimeSpan.FromDays(1))
+        );
+        var hasty = await _hosts.StartAsync(static s =>
+            s.AddQuorateServiceEndpointProvider(static o => o.GracePeriod = TimeSpan.FromSeconds(1))
+        );
+        string[] urls = [caller.Urls.Single(), hasty.Urls.Single(), $"http://127.0.0.1:{Ports.Free()}"];
+        await Task.WhenAll(urls.Select(url => PutAsync(url, url)));
+        await caller.ExpectAsync(urls);
+        await hasty.ExpectAsync(urls);
+
+        await Map.RemoveManyAsync(urls);
+        await hasty.ExpectAsync([]);
+        await caller.ExpectAsync(urls[..2]);
+        await PutAsync("another application at the same address", urls[1], "unhealthy");
+        await caller.ExpectAsync(urls[..1]);
+        await PutAsync(urls[0], urls[0], "stopping");
+        await Map.RemoveAsync(urls[0]);
+        await PutAsync("last", "http://127.0.0.1:1");
+        await caller.ExpectAsync(["http://127.0.0.1:1"]);
+    }
+
+    [Fact]
+    public async Task A_request_for_one_instance_is_not_retried_at_another()
+    {
+        var caller = await _hosts.StartAsync(static s =>
+            s.AddQuorateServiceEndpointProvider()
+                .AddHttpClient("retrying")
+                .AddStandardResilienceHandler(static o => o.Retry.Delay = TimeSpan.Zero)
+        );
+        string[] urls = [$"http://127.0.0.1:{Ports.Free()}", caller.Urls.Single()];
+        await Task.WhenAll(urls.Select(url => PutAsync(url, url)));
+        await caller.ExpectAsync(urls);
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => caller.Http("retrying").GetStringAsync(urls[0]));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task One_retry_avoids_a_dead_instance_in_either_order_of_the_handlers(bool resolvesFirst)
+    {
+        var caller = await _hosts.StartAsync(s =>
+        {
+            var http = s.AddQuorateServiceEndpointProvider().AddHttpClient("retrying");
+            if (resolvesFirst)
+                http.AddServiceDiscovery();
+            http.AddStandardResilienceHandler(static o => (o.Retry.Delay, o.Retry.MaxRetryAttempts) = (TimeSpan.Zero, 1));
+            if (!resolvesFirst)
+                http.AddServiceDiscovery();
+        });
+        string[] urls = [$"http://127.0.0.1:{Ports.Free()}", caller.Urls.Single()];
+        await Task.WhenAll(urls.Select(url => PutAsync(url, url)));
+        await caller.ExpectAsync(urls);
+
+        await Task.WhenAll(Enumerable.Range(0, 32).Select(_ => caller.Http("retrying").GetStringAsync("http://orders")));
+        await caller.ExpectAsync(urls[1..]);
+        await _hosts.StartAsync(static _ => { }, "urls=" + urls[0]);
+        await caller.ExpectAsync(urls);
+    }
+
+    private QuorateMap<string, byte[]> Map => _client.GetMap<string, byte[]>(ServiceHosts.Registry);
+
+    /// <summary>Writes an entry in the stored format, which later releases must still read.</summary>
+    private Task<long> PutAsync(string instance, string url, string state = "ready", string? machine = null) =>
+        Map.SetAsync(
+            instance,
+            Encoding.UTF8.GetBytes(
+                $$"""
+                {"service":"orders","instance":"{{instance}}","machine":"{{machine ?? Environment.MachineName}}","state":"{{state}}",
+                 "endpoints":[{"name":"http","url":"{{url}}"}]}
+                """
+            )
+        );
+}
