@@ -77,6 +77,17 @@ internal sealed partial record Example(string Page, int Line, string Code)
         return Assembly.Load(image.ToArray()).EntryPoint!;
     }
 
+    /// <summary>Returns the errors of source files that are compiled as an application's code.</summary>
+    public static IEnumerable<Diagnostic> FindErrors(IEnumerable<string> sources) =>
+        s_empty
+            .AddSyntaxTrees(
+                sources
+                    .Concat(s_implicit.Select(static name => $"global using {name};"))
+                    .Select(static code => CSharpSyntaxTree.ParseText(code))
+            )
+            .GetDiagnostics()
+            .Where(static found => found.Severity == DiagnosticSeverity.Error);
+
     public override string ToString() => $"{Page}:{Line}";
 
     private static CSharpCompilation CreateEmptyCompilation()

@@ -89,6 +89,21 @@ public sealed partial class ExampleTests : IDisposable
         Assert.Contains("CS0103", Assert.ThrowsAny<Xunit.Sdk.XunitException>(() => example.Compile(static code => code)).Message);
     }
 
+    /// <summary>Other errors are expected, because the generated serializer is missing.</summary>
+    [Fact]
+    public void State_machines_use_only_the_public_API()
+    {
+        var inaccessible = Example
+            .FindErrors(
+                Directory
+                    .GetFiles(Checkout.PathOf("src/Quorate.Client/StateMachines"), "*.cs", SearchOption.AllDirectories)
+                    .Select(File.ReadAllText)
+                    .Append("class Control { Quorate.Client.DataRows rows; }")
+            )
+            .Where(static error => error.Id is "CS0103" or "CS0122" or "CS0246" or "CS1061");
+        Assert.Contains("DataRows", Assert.Single(inaccessible).ToString());
+    }
+
     public void Dispose()
     {
         _stopping.Dispose();

@@ -7,7 +7,7 @@ namespace Quorate.Client.StateMachines;
 /// <summary>Reads and writes the primitives of one state machine (state-machines.md §3).</summary>
 internal sealed class MachineStore
 {
-    private const string Suffix = ":state-machine";
+    public const string Suffix = ":state-machine";
     private const int PieceBytes = 512 * 1024;
     private readonly QuorateGroup _group;
     private readonly QuorateVariable<byte[]> _catalog;

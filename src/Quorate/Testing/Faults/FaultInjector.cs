@@ -1,4 +1,5 @@
 using Quorate.Client;
+using Quorate.Client.StateMachines;
 using Quorate.Wire;
 using static Quorate.QuorateFaults;
 
@@ -16,7 +17,7 @@ internal sealed class FaultInjector(FaultRun run, ClientGrants grants, bool hasF
 
     public override ValueTask<bool> SendAsync(InterceptedCall call, CancellationToken cancellationToken)
     {
-        if (IsPolling(call))
+        if (IsUpkeep(call) || IsPolling(call))
             return call.SendAsync(cancellationToken);
         var partition = call.Rows.Client.ClientOf(call.Call.KeySlot);
         grants.Use(partition);
@@ -49,6 +50,8 @@ internal sealed class FaultInjector(FaultRun run, ClientGrants grants, bool hasF
 
     public override async Task<Grant?> WaitAsync(GrantWaiter waiter, string operation, CancellationToken cancellationToken)
     {
+        if (IsOfStateMachine(waiter.NameText))
+            return await waiter.WaitAsync(operation, cancellationToken).ConfigureAwait(false);
         NoteCaller();
         grants.Use(waiter.Client);
         var fault = waiter is EnqueueWaiter ? Visit(operation, waiter.NameText, Unknown) : None;
@@ -85,6 +88,12 @@ internal sealed class FaultInjector(FaultRun run, ClientGrants grants, bool hasF
             ? (TransactionOperation)call.Operation
                 is not (TransactionOperation.Run or TransactionOperation.Prepare or TransactionOperation.Decide)
             : call.Rows.Kind == PrimitiveKind.Groups || call.Verb is "fence" or "extend" or "report_error";
+
+    /// <summary>Determines whether a call is part of a state machine's background work, which repeats its calls itself.</summary>
+    private static bool IsUpkeep(InterceptedCall call) =>
+        IsOfStateMachine(call.Rows.Name) && (call.Rows is not { Kind: PrimitiveKind.Log, IsFenced: false } || call.IsRead);
+
+    private static bool IsOfStateMachine(string name) => name.Contains(MachineStore.Suffix, StringComparison.Ordinal);
 
     private static bool IsCompletion(InterceptedCall call) =>
         call.Rows.Kind == PrimitiveKind.WorkQueue && (QueueOperation)call.Operation == QueueOperation.Complete;
