@@ -122,6 +122,22 @@ internal static class Descriptors
         "'{0}' is mutable, but is not replicated. Keep state in CustomRows, and make settings read-only."
     );
 
+    public static readonly DiagnosticDescriptor DivergingState = Add(
+        "QUORATE303",
+        DiagnosticSeverity.Warning,
+        "A state machine's state depends on a nondeterministic value",
+        "'{0}' differs in each copy of the state machine, so their states diverge. Put the value in the command, or add a "
+            + "StateMachineContext parameter to Apply and use its Now, Random or NewGuid()."
+    );
+
+    public static readonly DiagnosticDescriptor NondeterministicValue = Add(
+        "QUORATE304",
+        DiagnosticSeverity.Info,
+        "A state machine uses a nondeterministic value",
+        "'{0}' differs in each copy of the state machine, so it must not affect the state. Put the value in the command, or use a "
+            + "StateMachineContext."
+    );
+
     public static readonly DiagnosticDescriptor IgnoredCondition = Add(
         "QUORATE401",
         DiagnosticSeverity.Info,

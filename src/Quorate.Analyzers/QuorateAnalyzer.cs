@@ -21,6 +21,12 @@ public sealed class QuorateAnalyzer : DiagnosticAnalyzer
             OperationKind.AnonymousFunction,
             OperationKind.LocalFunction
         );
+        context.RegisterOperationAction(
+            DeterminismRules.Check,
+            OperationKind.Invocation,
+            OperationKind.PropertyReference,
+            OperationKind.ObjectCreation
+        );
         context.RegisterSymbolAction(CheckType, SymbolKind.NamedType);
     }
 

@@ -31,7 +31,9 @@ internal sealed class DataAccess(IInvocationOperation call, IOperation primitive
         if (type.Is("QuorateTransaction"))
             return call.FirstArgument() is { } first && first.Type.Is("QuorateData") ? new(call, first) : null;
         var instance = call.TargetMethod.IsExtensionMethod ? call.FirstArgument() : call.Instance;
-        bool isData = (instance?.Type).Is("QuorateData") || type.Name is "QuorateCustom" or "QuorateMapCache" or "QuorateMessages";
+        bool isData =
+            (instance?.Type).Is("QuorateData")
+            || type.Name is "QuorateCustom" or "QuorateMapCache" or "QuorateMessages" or "QuorateStateMachine";
         return isData && instance is not null && call.TargetMethod.Name.EndsWith("Async", StringComparison.Ordinal)
             ? new(call, instance)
             : null;

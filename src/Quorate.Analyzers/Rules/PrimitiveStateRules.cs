@@ -11,7 +11,7 @@ internal static class PrimitiveStateRules
         foreach (var field in type.GetMembers().OfType<IFieldSymbol>())
         {
             var member = field.AssociatedSymbol ?? field;
-            if (!member.IsImplicitlyDeclared && (field is { IsConst: false, IsReadOnly: false } || IsMutableCollection(field.Type)))
+            if (!member.IsImplicitlyDeclared && (field is { IsConst: false, IsReadOnly: false } || field.Type.IsMutableCollection()))
                 context.ReportDiagnostic(Diagnostic.Create(Descriptors.MutableMember, member.Locations[0], member.Name));
         }
     }
@@ -84,16 +84,8 @@ internal static class PrimitiveStateRules
         use.Parent switch
         {
             ISimpleAssignmentOperation assignment when assignment.Target == use => assignment,
-            IPropertyReferenceOperation when IsMutableCollection(use.Type) && use.Parent.IsAssigned() => use.Parent.Parent,
-            IInvocationOperation call
-                when IsMutableCollection(use.Type) && call.TargetMethod.HasPrefix("Add", "TryAdd", "Enqueue", "Push", "Remove") => call,
+            IPropertyReferenceOperation when use.Type.IsMutableCollection() && use.Parent.IsAssigned() => use.Parent.Parent,
+            IInvocationOperation call when call.ChangesCollection() => call,
             _ => null,
         };
-
-    private static bool IsMutableCollection(ITypeSymbol? type) =>
-        type?.ContainingNamespace?.ToDisplayString() is "System.Collections.Generic" or "System.Collections.Concurrent"
-        && !type.HasPrefix("IReadOnly")
-        && type.AllInterfaces.Any(static other =>
-            other.OriginalDefinition.SpecialType == SpecialType.System_Collections_Generic_IEnumerable_T
-        );
 }
