@@ -21,6 +21,7 @@ internal static class CommandHelp
                 "counter",
                 "variable",
                 "queue",
+                "state-machine",
                 "services",
                 "jobs",
                 "gossip",

@@ -132,6 +132,13 @@ internal static class Examples
             "quorate counter" or "quorate counter add" => ["quorate counter add visits", "quorate counter add visits 10"],
             "quorate queue" or "quorate queue list" => ["quorate queue list mails", "quorate queue dead list mails"],
             "quorate queue dead" or "quorate queue dead list" => ["quorate queue dead list mails", "quorate queue dead list mails --json"],
+            "quorate state-machine" or "quorate state-machine list" =>
+            [
+                "quorate state-machine list",
+                "quorate state-machine list --group shop --json",
+            ],
+            "quorate state-machine show" or "quorate state-machine delete" => [$"{path} bank"],
+            "quorate state-machine repair" => [$"{path} bank --keep web1-3fa85f64"],
             "quorate services" => ["quorate services", "quorate services --json"],
             "quorate jobs" => ["quorate jobs", "quorate jobs --json"],
             "quorate jobs run" or "quorate jobs pause" or "quorate jobs resume" or "quorate jobs remove" => [$"{path} NightlyReport"],

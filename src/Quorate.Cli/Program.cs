@@ -81,6 +81,7 @@ internal static class Program
             VariableCommand.Create(),
             GossipCommand.Create(),
             QueueCommand.Create(),
+            StateMachineCommand.Create(),
             ServicesCommand.Create(),
             JobsCommand.Create(),
             MessageCommands.Publish(),

@@ -109,6 +109,7 @@ internal static class ShellCommand
                 LockCommand.Create(),
                 HolderCommand.Create(),
                 QueueCommand.Create(),
+                StateMachineCommand.Create(),
                 ServicesCommand.Create(),
                 JobsCommand.Create(),
                 PrimitiveCommands.List(),

@@ -23,9 +23,10 @@ internal static class ConsoleViews
             new("queue", "queues?name=jobs", Coordination("queue?group=default&kind=work-queue&name=jobs&show=items")),
             new("clients", "clients", Coordination("clients?limit=200") with { MaxPages = 5 }),
             new("jobs", "jobs", new ConsolePoll("api/jobs")),
-            new("services", "services", new ConsolePoll("api/services?group=default")),
             new("data", "data", Primitives("group=*", partitions), new ConsolePoll("api/memory")),
             new("groups", "groups", new ConsolePoll("api/topology?limit=50")),
+            new("services", "services", new ConsolePoll("api/services?group=default")),
+            new("state_machines", "state-machines", new ConsolePoll("api/state-machines?group=default&limit=50")),
             new(
                 "entry",
                 "maps?name=entries&key=00000000",

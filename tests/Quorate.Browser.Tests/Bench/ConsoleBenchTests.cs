@@ -55,10 +55,7 @@ public class ConsoleBenchTests
             await CompareAsync(cluster, tab.Page, view, first);
         }
         string[] menu = await tab.Page.Locator("nav a[href^='#/']").EvaluateAllAsync<string[]>("links => links.map(a => a.hash.slice(2))");
-        Assert.Equal(
-            menu.Except(["manual"]).ToHashSet(),
-            views.Take(ConsoleViews.Consoles).Select(view => view.Fragment.Split('?')[0]).ToHashSet()
-        );
+        Assert.Equal(menu.Except(["manual"]).ToHashSet(), views.Select(view => view.Fragment.Split('?')[0]).ToHashSet());
     }
 
     [Fact]

@@ -156,6 +156,7 @@ internal static class Requests
         new("DELETE", "/api/elections/e?fence={fence}"),
         new("POST", "/api/topics/t", "1"),
         new("POST", "/api/topics/t?kind=quick", "1"),
+        new("GET", "/api/state-machines"),
         new("GET", "/api/services"),
         new("GET", "/api/jobs"),
         new("POST", "/api/jobs/none/run"),

@@ -56,6 +56,8 @@ internal abstract record ResponseJson;
 [JsonSerializable(typeof(SessionPageJson))]
 [JsonSerializable(typeof(SessionResourceJson))]
 [JsonSerializable(typeof(SignInJson))]
+[JsonSerializable(typeof(StateMachineJson))]
+[JsonSerializable(typeof(StateMachinesJson))]
 [JsonSerializable(typeof(StreamErrorJson))]
 [JsonSerializable(typeof(SubtreeJson))]
 [JsonSerializable(typeof(TakenItemJson))]

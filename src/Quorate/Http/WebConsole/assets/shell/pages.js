@@ -8,6 +8,7 @@ import { Maps } from '../views/maps/maps.js';
 import { Overview } from '../views/overview/overview.js';
 import { Queues } from '../views/queues/queues.js';
 import { Services } from '../views/services/services.js';
+import { StateMachines } from '../views/state-machines/state-machines.js';
 import { Znodes } from '../views/znodes/znodes.js';
 
 /**
@@ -26,6 +27,7 @@ const all = [
   { id: 'data', title: 'All data', section: 'Data', view: Data, icon: 'M2 4h12M2 8h12M2 12h12' },
   { id: 'maps', title: 'Maps', section: 'Data', view: Maps, icon: 'M2 3h12v10H2zM2 8h12M6 3v10' },
   { id: 'znodes', title: 'Znodes', section: 'Data', view: Znodes, icon: 'M3 1v11h5M3 5h5M8 3h6v4H8zM8 10h6v4H8z' },
+  { id: 'state-machines', title: 'State machines', section: 'Data', view: StateMachines, icon: 'M2 6h8v8H2zM6 6V2h8v8h-4' },
   { id: 'locks', title: 'Locks', section: 'Coordination', view: Locks, icon: 'M3 7h10v7H3zM5 7V5a3 3 0 0 1 6 0v2' },
   { id: 'queues', title: 'Queues', section: 'Coordination', view: Queues, icon: 'M2 4v8M5.5 4v8M9 8h6M12 5l3 3-3 3' },
   { id: 'jobs', title: 'Jobs', section: 'Coordination', view: Jobs, icon: 'M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2zM8 5v3l2 2' },
