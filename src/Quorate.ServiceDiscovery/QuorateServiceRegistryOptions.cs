@@ -35,7 +35,7 @@ public sealed class QuorateServiceRegistrationOptions : QuorateServiceRegistryOp
     /// Gets or sets where callers reach this instance: a host name or an IP address, which is combined with the server's ports, or URLs
     /// such as <c>http://node7:30080;admin=http://node7:30081</c>. By default, the server's addresses are registered.
     /// </summary>
-    /// <remarks>It is read from the configuration key <c>ServiceRegistration:NAME:Address</c> or <c>ServiceRegistration:Address</c>.</remarks>
+    /// <remarks>Its configuration key is <c>ServiceRegistration:NAME:Address</c> or <c>ServiceRegistration:Address</c>.</remarks>
     public string? Address { get; set; }
 
     /// <summary>Gets or sets which health checks count. By default, all of the application's count. Quorate's own never do.</summary>

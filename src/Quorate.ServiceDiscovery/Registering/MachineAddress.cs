@@ -13,7 +13,7 @@ internal static class MachineAddress
         bool IsUsable(IPAddress ip) =>
             !IPAddress.IsLoopback(ip) && !ip.IsIPv6LinkLocal && (!isIPv4Only || ip.AddressFamily == AddressFamily.InterNetwork);
 
-        foreach (var peer in await ListPeersAsync(client, cancellationToken).ConfigureAwait(false))
+        foreach (var peer in await client.Members.ListAsync(cancellationToken).ConfigureAwait(false))
             if (peer.IsMember && await RouteToAsync(peer.Address, cancellationToken).ConfigureAwait(false) is { } local && IsUsable(local))
                 return local.ToString();
         return NetworkInterface
@@ -24,18 +24,6 @@ internal static class MachineAddress
             .SelectMany(static one => one.UnicastAddresses.Select(static at => at.Address).OrderBy(static ip => ip.AddressFamily))
             .FirstOrDefault(IsUsable, IPAddress.Loopback)
             .ToString();
-    }
-
-    private static async Task<IReadOnlyList<QuoratePeer>> ListPeersAsync(QuorateClient client, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await client.Members.ListAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (QuorateNotAllowedException)
-        {
-            return []; // the caller chooses among the interfaces
-        }
     }
 
     /// <summary>Looks up a route by connecting a datagram socket, which sends nothing.</summary>

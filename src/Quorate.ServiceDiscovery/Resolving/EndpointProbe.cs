@@ -8,7 +8,7 @@ internal static class EndpointProbe
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Connects, and waits until the server reacts to the end of the input. The kernel also accepts for a frozen process.</summary>
+    /// <summary>Connects, and waits for a reaction to the end of the input, because the kernel accepts for a frozen process.</summary>
     public static async Task<bool> RespondsAsync(Uri address, CancellationToken cancellationToken)
     {
         using var limit = new TimeLimit(s_timeout, cancellationToken);

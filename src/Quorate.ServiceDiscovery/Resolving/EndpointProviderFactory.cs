@@ -30,7 +30,8 @@ internal sealed class EndpointProviderFactory(
         var addresses = EndpointChoice.Select(instances, provider.Query, discovery.Value);
         if (addresses.Length == 0 && instances is [var first, ..])
             _log.Warn(
-                $"No endpoint matches {provider.Query}. The instance on {first.Machine} has {string.Join(", ", first.Endpoints.AsEnumerable())}. "
+                $"No endpoint matches {provider.Query}. The instance on {first.Machine} has "
+                    + $"{string.Join(", ", first.Endpoints.AsEnumerable())}. "
                     + "Check the scheme and the endpoint name. A loopback address is used only on its own machine."
             );
         foreach (var address in directory.PreferReachable(addresses))

@@ -4,7 +4,7 @@ using Quorate.Integrations;
 
 namespace Quorate.ServiceDiscovery;
 
-/// <summary>Keeps the directory up to date with one watch, from its creation to its disposal: a draining server still makes calls.</summary>
+/// <summary>Keeps the directory up to date with one watch until its disposal, because a draining server still makes calls.</summary>
 internal sealed class RegistryWatcher : IHostedService, IDisposable
 {
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);

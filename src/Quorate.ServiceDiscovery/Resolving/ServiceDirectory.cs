@@ -4,7 +4,7 @@ using Microsoft.Extensions.Primitives;
 
 namespace Quorate.ServiceDiscovery;
 
-/// <summary>A caller's copy of the registry, with the entries that have disappeared from it and the addresses that do not respond.</summary>
+/// <summary>A caller's copy of the registry, with the entries that have disappeared and the addresses that do not respond.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and its tokens outlive it.")]
 internal sealed class ServiceDirectory
 {
@@ -119,7 +119,7 @@ internal sealed class ServiceDirectory
             _records.Remove(key);
     }
 
-    /// <summary>Removes the missing entries whose address another application has registered, because it would answer their probes.</summary>
+    /// <summary>Removes missing entries whose address another application has registered, because it would answer their probes.</summary>
     private void RemoveReplaced()
     {
         var owners = _records

@@ -53,8 +53,10 @@ public sealed class GatewayTests : IDisposable
     [Fact]
     public async Task An_outage_and_a_restore_fail_no_request()
     {
-        await using var cluster = await ProcessCluster.StartAsync(1, new ClusterOptions { ElectionTimeoutMs = 300 });
-        cluster.Run("backup", _data.PathOf("empty.qbak")).AssertSuccess();
+        await using var cluster = await ProcessCluster.StartAsync(
+            1,
+            new ClusterOptions { ElectionTimeoutMs = 500, Settings = ["maxSessionTimeout=4000"] }
+        );
         string servers = cluster.Servers + ";sessionTimeout=4s";
         await using var hosts = new ServiceHosts(servers);
         await using var relay = new Relay(cluster.Servers);
@@ -64,13 +66,14 @@ public sealed class GatewayTests : IDisposable
         await using var traffic = new Traffic(caller.Http(), "http://orders/orders");
         var map = caller.Services.GetRequiredService<QuorateClient>().GetMap<string, byte[]>(ServiceHosts.Registry);
 
+        cluster.Run("backup", _data.PathOf("cluster.qbak")).AssertSuccess();
         cluster[0].Kill();
         relay.IsOpen = false; // the second instance returns much later than the caller
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => map.CountAsync());
         await traffic.ReachAsync(instances);
 
         Directory.Delete(cluster[0].Data, recursive: true);
-        TestedCommand.Run("restore", _data.PathOf("empty.qbak"), "--data", cluster[0].Data, "--max-lease", "4").AssertSuccess();
+        TestedCommand.Run("restore", _data.PathOf("cluster.qbak"), "--data", cluster[0].Data).AssertSuccess();
         await cluster[0].RestartAsync();
         await Wait.UntilAsync(() => cluster.Run("services").Output.Contains("ready"));
         await StopAsync(instances[0]);
@@ -88,9 +91,7 @@ public sealed class GatewayTests : IDisposable
     {
         await using var cluster = await ProcessCluster.StartAsync(1);
         await using var hosts = new ServiceHosts(cluster.Servers);
-        var caller = await hosts.StartAsync(static s =>
-            s.AddQuorateServiceEndpointProvider(static o => o.GracePeriod = TimeSpan.FromDays(1))
-        );
+        var caller = await hosts.StartCallerAsync();
         ChildProcess[] instances = [StartOrders(cluster.Servers), StartOrders(cluster.Servers)];
         await CountAsync(caller, 2);
 

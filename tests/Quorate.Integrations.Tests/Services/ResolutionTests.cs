@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.ServiceDiscovery;
@@ -104,9 +105,7 @@ public sealed class ResolutionTests : IAsyncLifetime, IAsyncDisposable
     [Fact]
     public async Task A_lost_entry_stays_while_it_responds_until_it_withdraws_or_its_grace_period_ends()
     {
-        var caller = await _hosts.StartAsync(static s =>
-            s.AddQuorateServiceEndpointProvider(static o => o.GracePeriod = TimeSpan.FromDays(1))
-        );
+        var caller = await _hosts.StartCallerAsync();
         var hasty = await _hosts.StartAsync(static s =>
             s.AddQuorateServiceEndpointProvider(static o => o.GracePeriod = TimeSpan.FromSeconds(1))
         );
@@ -124,6 +123,53 @@ public sealed class ResolutionTests : IAsyncLifetime, IAsyncDisposable
         await Map.RemoveAsync(urls[0]);
         await PutAsync("last", "http://127.0.0.1:1");
         await caller.ExpectAsync(["http://127.0.0.1:1"]);
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task A_grace_period_does_not_end_during_an_outage()
+    {
+        var caller = await _hosts.StartAsync(static s =>
+            s.AddQuorateServiceEndpointProvider(static o => o.GracePeriod = TimeSpan.FromSeconds(5))
+        );
+        await PutAsync("lost", caller.Urls.Single());
+        await caller.ExpectAsync(caller.Urls);
+        await Map.RemoveAsync("lost");
+        await PutAsync("last", "http://127.0.0.1:1");
+        string[] urls = [.. caller.Urls, "http://127.0.0.1:1"];
+        await caller.ExpectAsync(urls);
+
+        await QuorateInMemory.StopMemberAsync(_client);
+        await Assert.ThrowsAsync<QuorateUnavailableException>(() => Map.CountAsync()); // after the session timeout of ten seconds
+        Assert.Equal(urls.Order(), await caller.ListAsync());
+    }
+
+    [Fact]
+    public async Task An_HTTPS_instance_is_verified_by_the_name_of_its_service_and_answers_probes()
+    {
+        using var authority = new Authority();
+        string certificate = authority.AsPkcs12(authority.Issue("orders", host: "orders"), "p");
+        var server = await _hosts.StartAsync(
+            static _ => { },
+            "urls=https://127.0.0.1:0",
+            "Kestrel:Certificates:Default:Path=" + certificate,
+            "Kestrel:Certificates:Default:Password=p"
+        );
+        var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        trust.CustomTrustStore.ImportFromPemFile(authority.File);
+        var caller = await _hosts.StartAsync(s =>
+            s.AddQuorateServiceEndpointProvider(static o => o.ShouldApplyHostNameMetadata = static _ => true)
+                .AddHttpClient("tls")
+                .ConfigurePrimaryHttpMessageHandler(() => new SocketsHttpHandler { SslOptions = { CertificateChainPolicy = trust } })
+        );
+        string[] urls = [server.Urls.Single(), $"https://127.0.0.1:{Ports.Free()}"];
+        await Task.WhenAll(urls.Select(url => PutAsync(url, url)));
+        await caller.ExpectAsync(urls, "https://orders");
+
+        await Map.RemoveManyAsync(urls);
+        await caller.ExpectAsync(urls[..1], "https://orders");
+        Assert.EndsWith(" orders", await caller.Http("tls").GetStringAsync("https://orders"));
+        Assert.Empty(_hosts.Log.Messages());
     }
 
     [Fact]

@@ -29,6 +29,7 @@ internal sealed class ServiceHosts(string connectionString) : IAsyncDisposable
         builder.Services.ConfigureAll<QuorateServiceRegistrationOptions>(static o =>
             (o.HealthCheckPeriod, o.DrainDelay) = (TimeSpan.FromMilliseconds(100), TimeSpan.Zero)
         );
+        builder.Services.Configure<QuorateServiceEndpointProviderOptions>(static o => o.GracePeriod = TimeSpan.FromDays(1));
         configure(builder.Services);
         var app = builder.Build();
         _apps.Add(app);
