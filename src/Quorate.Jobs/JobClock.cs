@@ -13,8 +13,9 @@ internal readonly record struct ClockReading(DateTimeOffset Now, bool IsConfirme
 /// Compares this instance's clock with those of other instances and of the cluster, and follows the majority. The cluster has a
 /// smaller vote, because its leader may be on an instance's machine, and because a test's fake clock must drive a single instance.
 /// </summary>
+/// <param name="instance">The instance, or null for a caller that only enqueues jobs.</param>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
-internal sealed class JobClock(JobInstance instance, TimeProvider time)
+internal sealed class JobClock(JobStore store, TimeProvider time, JobInstance? instance)
 {
     /// <summary>Clocks agree if they differ by no more than this.</summary>
     public static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
@@ -48,7 +49,7 @@ internal sealed class JobClock(JobInstance instance, TimeProvider time)
             {
                 _last = last = await CompareAsync(stopping).ConfigureAwait(false);
                 local = last.Local;
-                instance.Problems.Set(this, "skew", Describe(last.Correction));
+                instance?.Problems.Set(this, "skew", Describe(last.Correction));
             }
             return new(local + last.Correction, last.IsConfirmed, local + last.ClusterOffset);
         }
@@ -60,8 +61,8 @@ internal sealed class JobClock(JobInstance instance, TimeProvider time)
 
     public async Task AnswerAsync(CancellationToken stopping)
     {
-        string topic = instance.Store.ClockOf(await instance.Number.WaitAsync(stopping).ConfigureAwait(false));
-        var answering = instance.Store.Client.Messages.AnswerAsync<byte[], byte[]>(
+        string topic = store.ClockOf(await instance!.Number.WaitAsync(stopping).ConfigureAwait(false));
+        var answering = store.Client.Messages.AnswerAsync<byte[], byte[]>(
             topic,
             (_, _) => Task.FromResult(Int64Bytes.Of(time.GetUtcNow().UtcTicks)),
             stopping
@@ -78,11 +79,10 @@ internal sealed class JobClock(JobInstance instance, TimeProvider time)
 
     private async Task<Comparison> CompareAsync(CancellationToken stopping)
     {
+        var others = instance is null ? await ReadOthersAsync(stopping).ConfigureAwait(false) : instance.Others;
         var own = new Comparison(time.GetUtcNow(), Stopwatch.GetTimestamp());
         var answers = Task.WhenAll(
-            (instance.Others?.WithClocks ?? [])
-                .Take(MaxAsked)
-                .Select(other => OffsetOfAsync(token => AskAsync(other, token), own, stopping))
+            (others?.WithClocks ?? []).Take(MaxAsked).Select(other => OffsetOfAsync(token => AskAsync(other, token), own, stopping))
         );
         own = own with { ClusterOffset = await OffsetOfAsync(ReadClusterAsync, own, stopping).ConfigureAwait(false) };
         TimeSpan[] offsets = [TimeSpan.Zero, .. (await answers.ConfigureAwait(false)).OfType<TimeSpan>()];
@@ -116,7 +116,7 @@ internal sealed class JobClock(JobInstance instance, TimeProvider time)
             return earlier;
         if (time != TimeProvider.System || own.ClusterOffset is not { } offset || offset >= -Tolerance)
             return TimeSpan.Zero;
-        var peers = await instance.Store.Client.Members.ListAsync(stopping).ConfigureAwait(false);
+        var peers = await store.Client.Members.ListAsync(stopping).ConfigureAwait(false);
         return peers.Count(static peer => peer.IsMember) >= MinOutvotingMembers ? offset : TimeSpan.Zero;
     }
 
@@ -138,17 +138,32 @@ internal sealed class JobClock(JobInstance instance, TimeProvider time)
         }
     }
 
+    /// <summary>Returns null if the instances cannot be read now, so that their clocks have no vote.</summary>
+    private async Task<RunningInstances?> ReadOthersAsync(CancellationToken stopping)
+    {
+        using var deadline = new TimeLimit(s_answerTimeout, stopping);
+        try
+        {
+            return await RunningInstances.ReadAsync(store, deadline.Token).ConfigureAwait(false);
+        }
+        catch (Exception unanswered) when (unanswered is QuorateException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+
     private async Task<DateTimeOffset?> AskAsync(long other, CancellationToken deadline)
     {
-        byte[] ticks = await instance
-            .Store.Client.Messages.AskAsync<byte[], byte[]>(instance.Store.ClockOf(other), [], null, s_answerTimeout, deadline)
+        byte[] ticks = await store
+            .Client.Messages.AskAsync<byte[], byte[]>(store.ClockOf(other), [], null, s_answerTimeout, deadline)
             .ConfigureAwait(false);
         return new DateTimeOffset(Int64Bytes.Read(ticks), TimeSpan.Zero);
     }
 
     private async Task<DateTimeOffset?> ReadClusterAsync(CancellationToken deadline)
     {
-        var probe = instance.Store.Client.GetLock(instance.Store.ClockOf(await instance.Number.WaitAsync(deadline).ConfigureAwait(false)));
+        long number = instance is null ? -Random.Shared.NextInt64() : await instance.Number.WaitAsync(deadline).ConfigureAwait(false);
+        var probe = store.Client.GetLock(store.ClockOf(number));
         return (await probe.RunAsync((_, held) => probe.GetHolderAsync(held), deadline).ConfigureAwait(false))?.Since;
     }
 

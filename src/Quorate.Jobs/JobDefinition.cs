@@ -7,6 +7,8 @@ internal sealed class JobDefinition
 {
     private const int MaxNameBytes = 200;
 
+    public static readonly string NameRule = $"must have 1 to {MaxNameBytes} bytes, and no control characters";
+
     public JobDefinition(Type type, string schedule, QuorateJobOptions options)
     {
         ArgumentNullException.ThrowIfNull(schedule);
@@ -21,11 +23,14 @@ internal sealed class JobDefinition
     public QuorateJobOptions Options { get; }
     public JobSchedule Schedule { get; }
 
+    /// <summary>Gets the handler of a one-off job, or null for a scheduled job.</summary>
+    public OneOffHandler? OneOff { get; init; }
+
     public static bool IsName(string? name) =>
         !string.IsNullOrWhiteSpace(name) && Encoding.UTF8.GetByteCount(name) <= MaxNameBytes && !name.Any(char.IsControl);
 
     private static string? ProblemOf(QuorateJobOptions options) =>
-        !IsName(options.Name) ? $"Name must have 1 to {MaxNameBytes} bytes, and no control characters"
+        !IsName(options.Name) ? $"Name {NameRule}"
         : options.TimeZone is null ? "TimeZone must not be null"
         : !Enum.IsDefined(options.Missed) || !Enum.IsDefined(options.Overlap) ? "Missed and Overlap must be named values"
         : options.MaxAttempts < 1 ? "MaxAttempts must be at least 1"

@@ -47,7 +47,9 @@ internal sealed class JobFailures(JobInstance instance)
         string key = KeyOf(job.Name, await instance.Number.ConfigureAwait(false));
         if (hasFailed)
         {
-            double millis = Math.Min(Math.ScaleB(job.Options.RetryDelay.TotalMilliseconds, attempt - 1), MaxRetryMillis) + MarginMillis;
+            // A one-off job may fail because of its arguments, which must not keep this instance from the others for minutes.
+            double retry = job.OneOff is null ? Math.ScaleB(job.Options.RetryDelay.TotalMilliseconds, attempt - 1) : 0;
+            double millis = Math.Min(retry, MaxRetryMillis) + MarginMillis;
             long number = await instance.Store.Numbers.AddAsync(1, stopping).ConfigureAwait(false);
             await _map.SetAsync(key, Int64Bytes.Of(number), TimeSpan.FromMilliseconds(millis), stopping).ConfigureAwait(false);
             _own[job.Name] = (number, Environment.TickCount64 + (long)millis);

@@ -27,6 +27,8 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
     /// <summary>Gets the signal that an instance has started or stopped.</summary>
     public ChangeSignal Changed { get; } = new();
 
+    public bool Has(string job) => _owners.ContainsKey(job);
+
     public JobOwner OwnerOf(JobDefinition job) => _owners[job.Name];
 
     /// <summary>Determines whether this instance's schedule applies, because the instance that started last has the same.</summary>

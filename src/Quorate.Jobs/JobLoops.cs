@@ -27,7 +27,7 @@ internal sealed class JobLoops : IDisposable
             application,
             services.GetRequiredService<JobProblems>()
         );
-        _clock = new JobClock(_instance, jobs.Time);
+        _clock = new JobClock(_instance.Store, jobs.Time, _instance);
         _failures = new JobFailures(_instance);
         _pool = new ThreadPoolWatch(_instance.Problems);
         _unscoped = scope is { ContinuesUnscopedJobs: not false } ? new UnscopedInstances(_instance, scope.ContinuesUnscopedJobs) : null;
@@ -39,12 +39,14 @@ internal sealed class JobLoops : IDisposable
     /// <summary>Creates every loop before it starts the first, so that it can be called again after a failure.</summary>
     public Task RunAsync(DateTimeOffset startedAt, CancellationToken stopping, CancellationToken aborted)
     {
+        var unhandled = new UnhandledJobs(_instance, _clock, _unscoped);
         List<Loop> loops =
         [
             new(_instance, "register this instance's jobs", token => _instance.RunAsync(_pool.Stalled, token)),
             new(_clock, "report this instance's time", _clock.AnswerAsync),
             new(_failures, "follow the failures of jobs", _failures.FollowAsync),
             new(_pool, "watch the thread pool", _pool.RunAsync),
+            new(unhandled, "look for jobs without a handler", unhandled.StepAsync),
             .. _monitors.SelectMany(monitor => LoopsOf(monitor, startedAt, aborted)),
         ];
         if (_unscoped is not null)
@@ -65,22 +67,36 @@ internal sealed class JobLoops : IDisposable
                 job.Name,
                 ambiguity
             );
-        var scheduler = new JobScheduler(job, _instance, _clock, _unscoped is null ? null : new(job, _instance, _unscoped), startedAt);
+        var runner = new JobRunner(job, _instance, _clock, _telemetry, _scopes);
         var worker = new JobWorker(
             job,
             _instance,
             _failures,
-            new JobRunner(job, _instance, _clock, _telemetry, _scopes),
+            job.OneOff is null
+                ? runner.RunAsync
+                : new OneOffRunner(_instance.Store.OneOff(job.Name), job.OneOff, runner, _clock, _instance.Logger).RunAsync,
             monitor,
             _pool,
             aborted
         );
         return
         [
-            new(scheduler, $"schedule the job {job.Name}", scheduler.StepAsync),
+            SchedulerOf(job, startedAt),
             new(monitor, $"read the queue of the job {job.Name}", monitor.StepAsync),
             .. Enumerable.Repeat(new Loop(worker, $"run the job {job.Name}", worker.StepAsync), worker.Parallelism),
         ];
+    }
+
+    private Loop SchedulerOf(JobDefinition job, DateTimeOffset startedAt)
+    {
+        string what = $"schedule the job {job.Name}";
+        if (job.OneOff is not null)
+        {
+            var dispatcher = new OneOffDispatcher(_instance.Store.OneOff(job.Name), _instance, _clock, _pool);
+            return new(dispatcher, what, dispatcher.RunAsync);
+        }
+        var scheduler = new JobScheduler(job, _instance, _clock, _unscoped is null ? null : new(job, _instance, _unscoped), startedAt);
+        return new(scheduler, what, scheduler.StepAsync);
     }
 
     private sealed record Loop(object Source, string What, Func<CancellationToken, Task> Step);

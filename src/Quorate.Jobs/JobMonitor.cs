@@ -14,10 +14,13 @@ internal sealed class JobMonitor(JobDefinition job, JobInstance instance, JobClo
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(10);
 
+    /// <summary>Each failure requests a refresh, and thousands of one-off jobs can fail in a row.</summary>
+    private static readonly TimeSpan s_minInterval = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Skipping is intended, but it would hide a run that hangs. After this time, the first skipped occurrence counts as late.</summary>
     private static readonly TimeSpan s_maxSkipping = TimeSpan.FromHours(1);
 
-    private readonly QuorateWorkQueue<byte[]> _queue = instance.Store.QueueOf(job.Name);
+    private readonly QuorateWorkQueue<byte[]> _queue = instance.Store.QueueOf(job);
     private readonly ChangeSignal _refresh = new();
 
     public JobDefinition Job => job;
@@ -46,6 +49,8 @@ internal sealed class JobMonitor(JobDefinition job, JobInstance instance, JobClo
                 ? $"An occurrence of the job {job.Name} is over {MaxOverdueMinutes} minutes late. An earlier one may be slow or stuck."
                 : null
         );
+        if (job.OneOff is not null)
+            await Task.Delay(s_minInterval, stopping).ConfigureAwait(false);
         await TimeLimit.WaitAsync(refresh, s_interval, stopping).ConfigureAwait(false);
     }
 
@@ -54,7 +59,13 @@ internal sealed class JobMonitor(JobDefinition job, JobInstance instance, JobClo
         using var deadline = new TimeLimit(JobStore.CallTimeout, stopping);
         long pending = await _queue.CountAsync(deadline.Token).ConfigureAwait(false);
         long dead = await _queue.DeadLetters.CountAsync(deadline.Token).ConfigureAwait(false);
-        return new(pending, dead, pending == 0 ? TimeSpan.Zero : await ReadOverdueAsync(deadline.Token).ConfigureAwait(false));
+        bool mayBeLate = pending > 0;
+        if (job.OneOff is not null)
+        {
+            pending = (await instance.Store.OneOff(job.Name).CountAsync(deadline.Token).ConfigureAwait(false)).PendingWith(dead);
+            mayBeLate = mayBeLate && !await instance.Store.Paused.ContainsKeyAsync(job.Name, deadline.Token).ConfigureAwait(false);
+        }
+        return new(pending, dead, mayBeLate ? await ReadOverdueAsync(deadline.Token).ConfigureAwait(false) : TimeSpan.Zero);
     }
 
     private async Task<TimeSpan> ReadOverdueAsync(CancellationToken deadline)

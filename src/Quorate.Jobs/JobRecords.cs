@@ -75,6 +75,12 @@ internal sealed record Occurrence(DateTimeOffset ScheduledAt, bool IsManual) : I
     /// <summary>Gets the id that the occurrence had before it moved into a scope.</summary>
     public long? Id { get; init; }
 
+    /// <summary>Gets the id of a one-off job.</summary>
+    public string? JobId { get; init; }
+
+    /// <summary>Gets the <see cref="JobTicket.Nonce"/> of a one-off job.</summary>
+    public Guid? Nonce { get; init; }
+
     public bool IsValid() => ScheduledAt != default;
 }
 
@@ -96,6 +102,7 @@ internal sealed record InstanceRecord(Dictionary<string, ScheduleText> Jobs) : I
 [JsonSerializable(typeof(ScheduleRecord))]
 [JsonSerializable(typeof(RunRecord))]
 [JsonSerializable(typeof(Occurrence))]
+[JsonSerializable(typeof(JobTicket))]
 [JsonSerializable(typeof(InstanceRecord))]
 internal sealed partial class JobJson : JsonSerializerContext
 {

@@ -4,6 +4,9 @@ using Quorate.Integrations;
 
 namespace Quorate.Jobs;
 
+/// <summary>Calls the method that runs a job, given an object of its class.</summary>
+internal delegate Task JobCall(object job, QuorateJobContext context, CancellationToken cancellationToken);
+
 /// <summary>Runs, measures and records the attempts of one job.</summary>
 internal sealed class JobRunner(
     JobDefinition job,
@@ -20,6 +23,10 @@ internal sealed class JobRunner(
 
     /// <summary>How long a job may take to stop after its timeout.</summary>
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(5);
+
+    private const long SampleIntervalMillis = 1_000;
+
+    private long _nextSample;
 
     public static string Describe(Exception failure) =>
         $"{failure.GetType()}: {failure.Message}" is var text && text.Length > MaxErrorLength ? text[..MaxErrorLength] : text;
@@ -39,17 +46,40 @@ internal sealed class JobRunner(
             );
             return null;
         }
+        return await RunAsync(
+                item,
+                occurrence,
+                static (job, context, token) => ((IQuorateJob)job).RunAsync(context, token),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+    }
+
+    public async Task<Exception?> RunAsync(WorkItem<byte[]> item, Occurrence occurrence, JobCall call, CancellationToken cancellationToken)
+    {
         var context = new QuorateJobContext(job.Name, occurrence.ScheduledAt)
         {
             Id = occurrence.Id ?? item.Id,
+            JobId = occurrence.JobId,
             Attempt = item.Attempt,
             IsManual = occurrence.IsManual,
         };
         var run = new QuorateJobRun(occurrence.ScheduledAt, clock.Now, item.Attempt, Environment.MachineName);
-        await RecordAsync(run).ConfigureAwait(false);
-        var failure = await MeasureAsync(context, cancellationToken).ConfigureAwait(false);
-        await RecordAsync(run with { FinishedAt = clock.Now, Error = failure is null ? null : Describe(failure) }).ConfigureAwait(false);
+        bool isRecorded = job.OneOff is null || TakeSample();
+        if (isRecorded)
+            await RecordAsync(run).ConfigureAwait(false);
+        var failure = await MeasureAsync(call, context, cancellationToken).ConfigureAwait(false);
+        if (isRecorded || failure is not null || item.Attempt > 1)
+            await RecordAsync(run with { FinishedAt = clock.Now, Error = failure is null ? null : Describe(failure) })
+                .ConfigureAwait(false);
         return failure;
+    }
+
+    /// <summary>All workers of a job update one history, so recording every one-off job would make them wait for each other.</summary>
+    private bool TakeSample()
+    {
+        var (next, now) = (Volatile.Read(ref _nextSample), Environment.TickCount64);
+        return now >= next && Interlocked.CompareExchange(ref _nextSample, now + SampleIntervalMillis, next) == next;
     }
 
     private async Task<bool> IsPrematureAsync(Occurrence occurrence, CancellationToken cancellationToken) =>
@@ -57,12 +87,12 @@ internal sealed class JobRunner(
         && await clock.ReadAsync(isInDoubt: true, cancellationToken).ConfigureAwait(false) is { IsConfirmed: true } time
         && ClockRepair.IsPremature(occurrence, job.Schedule, time.Now);
 
-    private async Task<Exception?> MeasureAsync(QuorateJobContext context, CancellationToken cancellationToken)
+    private async Task<Exception?> MeasureAsync(JobCall call, QuorateJobContext context, CancellationToken cancellationToken)
     {
         var attempt = telemetry.Begin(context, clock.Now);
         try
         {
-            await RunWithTimeoutAsync(context, cancellationToken).ConfigureAwait(false);
+            await RunWithTimeoutAsync(call, context, cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -79,14 +109,14 @@ internal sealed class JobRunner(
     }
 
     /// <summary>A job that ignores its timeout is left behind, so that it cannot block the later occurrences.</summary>
-    private async Task RunWithTimeoutAsync(QuorateJobContext context, CancellationToken cancellationToken)
+    private async Task RunWithTimeoutAsync(JobCall call, QuorateJobContext context, CancellationToken cancellationToken)
     {
         using var timeout = new TimeLimit(job.Options.Timeout, clock.Local, CancellationToken.None);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         using var abandoned = new CancellationTokenSource();
         using var registration = timeout.Token.Register(() => abandoned.CancelAfter(s_stopTimeout));
         var token = either.Token;
-        var attempt = Task.Run(() => RunInScopeAsync(context, token), CancellationToken.None);
+        var attempt = Task.Run(() => RunInScopeAsync(call, context, token), CancellationToken.None);
         try
         {
             await attempt.WaitAsync(abandoned.Token).ConfigureAwait(false);
@@ -102,12 +132,12 @@ internal sealed class JobRunner(
     }
 
     /// <summary>A job that returns after its token was canceled may have stopped early, so it does not count as finished.</summary>
-    private async Task RunInScopeAsync(QuorateJobContext context, CancellationToken cancellationToken)
+    private async Task RunInScopeAsync(JobCall call, QuorateJobContext context, CancellationToken cancellationToken)
     {
         var scope = scopes.CreateAsyncScope();
         await using var disposed = scope.ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
-        await ((IQuorateJob)scope.ServiceProvider.GetRequiredService(job.Type)).RunAsync(context, cancellationToken).ConfigureAwait(false);
+        await call(scope.ServiceProvider.GetRequiredService(job.Type), context, cancellationToken).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
     }
 

@@ -12,7 +12,7 @@ internal sealed class JobSchedule
     /// <summary>The number of occurrences that one transaction enqueues.</summary>
     private const int MaxAtOnce = 100;
 
-    private const string Never = "@never";
+    public const string Never = "@never";
 
     /// <summary>The expression, or null for a job that runs only on request.</summary>
     private readonly CronExpression? _expression;

@@ -15,6 +15,8 @@ internal sealed class JobStore(QuorateClient client, string? scope)
 
     public string? Scope => scope;
 
+    public string Prefix => _prefix;
+
     /// <summary>Gets the <see cref="ScheduleRecord"/> of each job.</summary>
     public QuorateMap<string, byte[]> Schedules => field ??= client.GetMap<string, byte[]>(_prefix + "schedules");
 
@@ -33,12 +35,34 @@ internal sealed class JobStore(QuorateClient client, string? scope)
     /// <summary>Gets the counter that numbers instances and failures.</summary>
     public QuorateCounter Numbers => field ??= client.GetCounter(_prefix + "starts").WithTimeout(CallTimeout);
 
-    /// <summary>Returns the scope whose schedules are in this map, or null for any other map.</summary>
-    public static string? ScopeOf(string map) =>
-        map[ScopePrefix.Length..].Split(':') is [var name, "schedules"] && JobScope.IsName(name) ? name : null;
+    /// <summary>Gets the names of the one-off jobs. An entry changes whenever such a job is enqueued.</summary>
+    public QuorateMap<string, byte[]> OneOffNames => field ??= client.GetMap<string, byte[]>(_prefix + "one-off");
 
-    public QuorateWorkQueue<byte[]> QueueOf(string job, WorkQueueOptions? options = null) =>
-        client.GetWorkQueue<byte[]>(_prefix + job, options);
+    /// <summary>Gets the names of the one-off jobs that are paused. The entries are empty.</summary>
+    public QuorateMap<string, byte[]> Paused => field ??= client.GetMap<string, byte[]>(_prefix + "paused");
+
+    /// <summary>Gets the <see cref="JobTicket"/> of each unfinished one-off job, by its id.</summary>
+    public QuorateMap<string, byte[]> Tickets => field ??= client.GetMap<string, byte[]>(_prefix + "tickets");
+
+    /// <summary>Gets the mark of the attempt that may be running a one-off job, by the job's id.</summary>
+    public QuorateMap<string, byte[]> Running => field ??= client.GetMap<string, byte[]>(_prefix + "running:use-reserve");
+
+    /// <summary>Gets the ids that callers have chosen recently. The entries are empty, and expire.</summary>
+    public QuorateMap<string, byte[]> RecentIds => field ??= client.GetMap<string, byte[]>(_prefix + "recent-ids");
+
+    /// <summary>Returns the scope whose jobs are listed in this map, or null for any other map.</summary>
+    public static string? ScopeOf(string map) =>
+        map[ScopePrefix.Length..].Split(':') is [var name, "schedules" or "one-off"] && JobScope.IsName(name) ? name : null;
+
+    public QuorateWorkQueue<byte[]> QueueOf(string job) => client.GetWorkQueue<byte[]>(_prefix + job);
+
+    public QuorateWorkQueue<byte[]> QueueOf(JobDefinition job, WorkQueueOptions? options = null) =>
+        client.GetWorkQueue<byte[]>((job.OneOff is null ? QueueOf(job.Name) : OneOff(job.Name).Queue).Name, options);
+
+    public OneOffStore OneOff(string job) => new(this, job);
+
+    public async Task<JobTicket?> ReadTicketAsync(QuorateTransaction transaction, string id, CancellationToken cancellationToken) =>
+        JobJson.TryRead<JobTicket>((await transaction.GetAsync(Tickets, id, cancellationToken).ConfigureAwait(false))?.Value);
 
     public QuorateLock LockOf(string job) => client.GetLock(_prefix + job);
 

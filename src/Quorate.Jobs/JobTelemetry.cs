@@ -57,7 +57,7 @@ internal sealed class JobTelemetry : IDisposable
             {
                 Span = s_source.StartActivity($"job {context.Name}", ActivityKind.Consumer, default(ActivityContext), attempt.Tags),
             };
-            attempt.Span?.SetTag("quorate.job.id", context.Id).SetTag("quorate.job.attempt", context.Attempt);
+            attempt.Span?.SetTag("quorate.job.id", context.JobId ?? (object)context.Id).SetTag("quorate.job.attempt", context.Attempt);
             if (context.Attempt == 1)
                 _delay.Record(Math.Max(0, (now - context.ScheduledAt).TotalSeconds), attempt.Tags);
         }

@@ -10,7 +10,7 @@ internal sealed class JobWorker(
     JobDefinition job,
     JobInstance instance,
     JobFailures failures,
-    JobRunner runner,
+    Func<WorkItem<byte[]>, CancellationToken, Task<Exception?>> run,
     JobMonitor monitor,
     ThreadPoolWatch pool,
     CancellationToken aborted
@@ -20,7 +20,7 @@ internal sealed class JobWorker(
 
     // The end of a session returns an item, so an attempt may take as long as it needs.
     private readonly QuorateWorkQueue<byte[]> _queue = instance.Store.QueueOf(
-        job.Name,
+        job,
         new WorkQueueOptions
         {
             MaxAttempts = job.Options.MaxAttempts,
@@ -33,7 +33,7 @@ internal sealed class JobWorker(
     private readonly SemaphoreSlim _taking = new(1);
 
     /// <summary>Gets the number of steps that should run at once.</summary>
-    public int Parallelism => job.Options.Overlap == JobOverlap.Allow ? MaxOverlapping : 1;
+    public int Parallelism => job.OneOff?.Parallelism ?? (job.Options.Overlap == JobOverlap.Allow ? MaxOverlapping : 1);
 
     public async Task StepAsync(CancellationToken stopping)
     {
@@ -52,18 +52,28 @@ internal sealed class JobWorker(
         if (turn.Failure is { } failure) // only now, so that a logger that blocks holds neither the lock nor the item
         {
             monitor.Refresh();
-            var level = turn.Attempt < job.Options.MaxAttempts ? LogLevel.Warning : LogLevel.Error;
-            instance.Logger.Log(
-                level,
-                failure,
-                "The job {Job} failed in attempt {Attempt} of {MaxAttempts}.",
-                job.Name,
-                turn.Attempt,
-                job.Options.MaxAttempts
-            );
+            LogFailure(turn, failure);
         }
         if (turn.Attempt > 0)
             await failures.RecordAsync(job, turn.Attempt, turn.Failure is not null, stopping).ConfigureAwait(false);
+    }
+
+    private void LogFailure(Turn turn, Exception failure)
+    {
+        var (attempt, max) = (turn.Attempt, job.Options.MaxAttempts);
+        var level = attempt < max ? LogLevel.Warning : LogLevel.Error;
+        if (JobJson.TryRead<Occurrence>(turn.Item)?.JobId is { } id)
+            instance.Logger.Log(
+                level,
+                failure,
+                "The job {Job} with the id {JobId} failed in attempt {Attempt} of {MaxAttempts}.",
+                job.Name,
+                id,
+                attempt,
+                max
+            );
+        else
+            instance.Logger.Log(level, failure, "The job {Job} failed in attempt {Attempt} of {MaxAttempts}.", job.Name, attempt, max);
     }
 
     private async Task TakeTurnAsync(Turn turn, CancellationToken stopping)
@@ -79,6 +89,10 @@ internal sealed class JobWorker(
             var grant = await instance.Store.LockOf(job.Name).AcquireAsync(waiting.Token).ConfigureAwait(false);
             await using var released = grant.ConfigureAwait(false);
             await TakeOneAsync(turn, grant, waiting.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (turn.Deferral is { } deferral)
+        {
+            await deferral.WaitAsync(stopping).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -107,12 +121,18 @@ internal sealed class JobWorker(
                 if (turn.Attempt == 0) // after a failed allocation, the queue may call again
                     _taking.Release();
                 turn.Attempt = item.Attempt;
+                turn.Item = item.Value;
                 await whileIdle.DisposeAsync().ConfigureAwait(false);
                 waiting.ThrowIfCancellationRequested();
-                turn.Failure = await runner.RunAsync(item, held).ConfigureAwait(false);
+                turn.Failure = await run(item, held).ConfigureAwait(false);
                 await (
                     turn.Failure is null ? item.CompleteAsync(CancellationToken.None) : FailAsync(item, turn.Failure, held)
                 ).ConfigureAwait(false);
+            }
+            catch (JobDeferredException deferral)
+            {
+                turn.Deferral = deferral;
+                throw;
             }
             finally
             {
@@ -134,6 +154,10 @@ internal sealed class JobWorker(
         /// <summary>Gets or sets the number of the attempt, which is 0 until an item is taken.</summary>
         public int Attempt { get; set; }
 
+        public byte[]? Item { get; set; }
+
         public Exception? Failure { get; set; }
+
+        public JobDeferredException? Deferral { get; set; }
     }
 }

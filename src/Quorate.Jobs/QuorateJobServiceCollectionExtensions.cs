@@ -6,7 +6,7 @@ using Quorate.Jobs;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Provides extension methods that register scheduled jobs.</summary>
+/// <summary>Provides extension methods that register scheduled and one-off jobs.</summary>
 public static class QuorateJobServiceCollectionExtensions
 {
     /// <summary>
@@ -33,13 +33,48 @@ public static class QuorateJobServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(services);
         var options = new QuorateJobOptions { Name = typeof(TJob).Name };
         configure?.Invoke(options);
-        var job = new JobDefinition(typeof(TJob), schedule, options);
-        if (services.Any(other => !other.IsKeyedService && other.ImplementationInstance is JobDefinition known && known.Name == job.Name))
-            throw new ArgumentException($"There is already a job named \"{job.Name}\". Set the option Name to distinguish them.");
-        services.TryAddScoped<TJob>();
+        Add(services, new JobDefinition(typeof(TJob), schedule, options), "Set the option Name").TryAddScoped<TJob>();
+        return services;
+    }
+
+    /// <summary>
+    /// Registers the handler of a one-off job, so that this instance runs the jobs that <see cref="QuorateJobs"/> enqueues with these
+    /// arguments. You must also call <c>AddQuorate</c> or <c>AddQuorateClient</c>.
+    /// </summary>
+    /// <typeparam name="TJob">The handler.</typeparam>
+    /// <typeparam name="TArguments">The arguments, whose type identifies the job.</typeparam>
+    /// <param name="services">The service collection.</param>
+    /// <param name="configure">A callback that configures the job.</param>
+    /// <returns>The service collection.</returns>
+    /// <exception cref="ArgumentException">An option is invalid, or another job has the same name.</exception>
+    public static IServiceCollection AddQuorateJob<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TJob,
+        TArguments
+    >(this IServiceCollection services, Action<QuorateOneOffJobOptions>? configure = null)
+        where TJob : class, IQuorateJob<TArguments>
+        where TArguments : IQuorateJobArguments
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        var options = new QuorateOneOffJobOptions { Common = { Name = OneOffHandler.NameOf(typeof(TArguments)) } };
+        configure?.Invoke(options);
+        var job = new JobDefinition(typeof(TJob), JobSchedule.Never, options.Common)
+        {
+            OneOff = OneOffHandler.Of<TArguments>(options.Parallelism),
+        };
+        Add(services, job, "A job has one handler. If two types of arguments share the name, use [QuorateJobName]").TryAddScoped<TJob>();
+        return services;
+    }
+
+    /// <summary>Registers <see cref="QuorateJobs"/> and the jobs' health check, for an application that enqueues jobs but runs none.</summary>
+    /// <remarks>The application needs the same <see cref="AddQuorateJobScope"/> as the one that runs them.</remarks>
+    /// <param name="services">The service collection.</param>
+    /// <returns>The service collection.</returns>
+    public static IServiceCollection AddQuorateJobs(this IServiceCollection services)
+    {
+        ArgumentNullException.ThrowIfNull(services);
         services.TryAddSingleton(CreateJobs);
         services.TryAddSingleton<JobProblems>();
-        return services.AddSingleton(job).AddHostedService<JobService>().PostConfigure<HealthCheckServiceOptions>(AddHealthCheck);
+        return services.AddHostedService<JobService>().PostConfigure<HealthCheckServiceOptions>(AddHealthCheck);
     }
 
     /// <summary>Puts all jobs of this application into a scope, which separates them from other applications' jobs of the same name.</summary>
@@ -62,6 +97,11 @@ public static class QuorateJobServiceCollectionExtensions
         services.TryAddSingleton(CreateJobs);
         return services.AddSingleton(added);
     }
+
+    private static IServiceCollection Add(IServiceCollection services, JobDefinition job, string remedy) =>
+        services.Any(other => !other.IsKeyedService && other.ImplementationInstance is JobDefinition known && known.Name == job.Name)
+            ? throw new ArgumentException($"There is already a job named \"{job.Name}\". {remedy} to distinguish them.")
+            : services.AddSingleton(job).AddQuorateJobs();
 
     private static QuorateJobs CreateJobs(IServiceProvider provider)
     {

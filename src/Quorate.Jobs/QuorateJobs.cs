@@ -2,10 +2,10 @@ using Quorate.Jobs;
 
 namespace Quorate;
 
-/// <summary>Lists and manages the scheduled jobs of one scope. The caller need not have registered them.</summary>
+/// <summary>Enqueues one-off jobs, and lists and manages all jobs of one scope. The caller need not have registered them.</summary>
 /// <remarks>A new object manages the unscoped jobs. The one in the service provider manages those of the application's scope.</remarks>
 /// <param name="client">The client.</param>
-/// <param name="time">The clock that gives a manual run its time, or <see langword="null"/> for the system clock.</param>
+/// <param name="time">The clock for delays and manual runs, or <see langword="null"/> for the system clock.</param>
 public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
 {
     /// <summary>The name of the jobs' <c>ActivitySource</c> and <c>Meter</c>, for OpenTelemetry's <c>AddSource</c> and <c>AddMeter</c>.</summary>
@@ -18,11 +18,103 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
 
     internal TimeProvider Time { get; } = time ?? TimeProvider.System;
 
+    private OneOffProducer Producer => field ??= new(Store, Time);
+
     /// <summary>Returns an object that manages the jobs of another scope.</summary>
     /// <param name="scope">The scope, or <see langword="null"/> for the unscoped jobs.</param>
     /// <exception cref="ArgumentException">The name is not valid for a scope.</exception>
     public QuorateJobs InScope(string? scope) =>
         new(Store.Client, Time) { Store = new(Store.Client, scope is null ? null : JobScope.Check(scope)) };
+
+    /// <summary>Enqueues a one-off job, which runs at least once, as soon as an instance is free.</summary>
+    /// <param name="arguments">The arguments, whose type selects the handler. They are serialized like the values of a map.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The id by which the job can be canceled.</returns>
+    /// <exception cref="QuorateOutcomeUnknownException">The job may exist. Only <c>TryEnqueueAsync</c> is safe to repeat.</exception>
+    public Task<string> EnqueueAsync<TArguments>(TArguments arguments, CancellationToken cancellationToken = default)
+        where TArguments : IQuorateJobArguments => EnqueueAsync(arguments, TimeSpan.Zero, cancellationToken);
+
+    /// <summary>Enqueues a one-off job that runs after a delay or at a time.</summary>
+    /// <param name="arguments">The arguments, whose type selects the handler. They are serialized like the values of a map.</param>
+    /// <param name="due">A <see cref="TimeSpan"/> or a <see cref="DateTimeOffset"/>.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The id by which the job can be canceled.</returns>
+    /// <exception cref="QuorateOutcomeUnknownException">The job may exist. Only <c>TryEnqueueAsync</c> is safe to repeat.</exception>
+    public Task<string> EnqueueAsync<TArguments>(TArguments arguments, QuorateJobTime due, CancellationToken cancellationToken = default)
+        where TArguments : IQuorateJobArguments =>
+        Store.Client.TransactAsync((transaction, token) => EnqueueAsync(transaction, arguments, due, token), cancellationToken);
+
+    /// <summary>Enqueues a one-off job if the transaction commits.</summary>
+    /// <param name="transaction">A transaction of the same client, in any group.</param>
+    /// <param name="arguments">The arguments, whose type selects the handler. They are serialized like the values of a map.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The job's id. Each run of the callback gets a new one, so return it from the callback or store it in the transaction.</returns>
+    public Task<string> EnqueueAsync<TArguments>(
+        QuorateTransaction transaction,
+        TArguments arguments,
+        CancellationToken cancellationToken = default
+    )
+        where TArguments : IQuorateJobArguments => EnqueueAsync(transaction, arguments, TimeSpan.Zero, cancellationToken);
+
+    /// <summary>Enqueues a one-off job that runs after a delay or at a time, if the transaction commits.</summary>
+    /// <param name="transaction">A transaction of the same client, in any group.</param>
+    /// <param name="arguments">The arguments, whose type selects the handler. They are serialized like the values of a map.</param>
+    /// <param name="due">A <see cref="TimeSpan"/> or a <see cref="DateTimeOffset"/>.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The job's id. Each run of the callback gets a new one, so return it from the callback or store it in the transaction.</returns>
+    public Task<string> EnqueueAsync<TArguments>(
+        QuorateTransaction transaction,
+        TArguments arguments,
+        QuorateJobTime due,
+        CancellationToken cancellationToken = default
+    )
+        where TArguments : IQuorateJobArguments => Producer.AddAsync(transaction, arguments, due, cancellationToken);
+
+    /// <summary>Enqueues a one-off job with an id of your choice, unless the id is taken. You can repeat the call after an error.</summary>
+    /// <param name="id">The job's id, which is unique in the scope. It has 1 to 200 bytes in UTF-8, and no control characters.</param>
+    /// <param name="arguments">The arguments, whose type selects the handler. They are serialized like the values of a map.</param>
+    /// <param name="due">A <see cref="TimeSpan"/> or a <see cref="DateTimeOffset"/>.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="false"/> if a job with this id is unfinished, or was enqueued in the last ten minutes and not canceled.</returns>
+    public Task<bool> TryEnqueueAsync<TArguments>(
+        string id,
+        TArguments arguments,
+        QuorateJobTime due = default,
+        CancellationToken cancellationToken = default
+    )
+        where TArguments : IQuorateJobArguments =>
+        Store.Client.TransactAsync((transaction, token) => TryEnqueueAsync(transaction, id, arguments, due, token), cancellationToken);
+
+    /// <summary>Enqueues a one-off job with an id of your choice if the transaction commits, unless the id is taken.</summary>
+    /// <param name="transaction">A transaction of the same client, in any group.</param>
+    /// <param name="id">The job's id, which is unique in the scope. It has 1 to 200 bytes in UTF-8, and no control characters.</param>
+    /// <param name="arguments">The arguments, whose type selects the handler. They are serialized like the values of a map.</param>
+    /// <param name="due">A <see cref="TimeSpan"/> or a <see cref="DateTimeOffset"/>.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="false"/> if a job with this id is unfinished, or was enqueued in the last ten minutes and not canceled.</returns>
+    public Task<bool> TryEnqueueAsync<TArguments>(
+        QuorateTransaction transaction,
+        string id,
+        TArguments arguments,
+        QuorateJobTime due = default,
+        CancellationToken cancellationToken = default
+    )
+        where TArguments : IQuorateJobArguments => Producer.TryAddAsync(transaction, id, arguments, due, cancellationToken);
+
+    /// <summary>Cancels a one-off job that is waiting or is a dead letter. A running job is not affected, and is retried if it fails.</summary>
+    /// <param name="id">The job's id, which is unique in the scope. It has 1 to 200 bytes in UTF-8, and no control characters.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if no further attempt will start; <see langword="false"/> if the job is running or does not exist.</returns>
+    public Task<bool> CancelAsync(string id, CancellationToken cancellationToken = default) =>
+        Store.Client.TransactAsync((transaction, token) => CancelAsync(transaction, id, token), cancellationToken);
+
+    /// <summary>Cancels a one-off job that is waiting or is a dead letter, if the transaction commits.</summary>
+    /// <param name="transaction">A transaction of the same client, in any group.</param>
+    /// <param name="id">The job's id, which is unique in the scope. It has 1 to 200 bytes in UTF-8, and no control characters.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if no further attempt will start; <see langword="false"/> if the job is running or does not exist.</returns>
+    public Task<bool> CancelAsync(QuorateTransaction transaction, string id, CancellationToken cancellationToken = default) =>
+        Producer.CancelAsync(transaction, id, cancellationToken);
 
     /// <summary>Lists the jobs of this scope, sorted by name.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
@@ -33,13 +125,14 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public async Task<IReadOnlyList<QuorateJobInfo>> ListAllAsync(CancellationToken cancellationToken = default)
     {
+        var scopes = new HashSet<string>();
         var scoped = new List<QuorateJobInfo>();
         await foreach (
             var map in Store
                 .Client.ListPrimitivesAsync(JobStore.ScopePrefix, QuoratePrimitiveKind.Map, cancellationToken)
                 .ConfigureAwait(false)
         )
-            if (JobStore.ScopeOf(map.Name) is { } scope)
+            if (JobStore.ScopeOf(map.Name) is { } scope && scopes.Add(scope))
                 scoped.AddRange(await InScope(scope).ListAsync(cancellationToken).ConfigureAwait(false));
         try
         {
@@ -55,16 +148,19 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
     /// <param name="name">The name of the job.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns><see langword="false"/> if the job does not exist.</returns>
+    /// <exception cref="ArgumentException">It is a one-off job, which needs arguments.</exception>
     public Task<bool> TriggerAsync(string name, CancellationToken cancellationToken = default) =>
         ChangeAsync(
             "run",
             name,
             (transaction, store, _) =>
                 transaction.Add(store.QueueOf(name), JobJson.Write(new Occurrence(Time.GetUtcNow(), IsManual: true))),
+            changeOneOff: null,
             cancellationToken
         );
 
     /// <summary>Skips a job's occurrences until it is resumed. Those that are already enqueued still run.</summary>
+    /// <remarks>One-off jobs are not skipped. They wait until their name is resumed.</remarks>
     /// <param name="name">The name of the job.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns><see langword="false"/> if the job does not exist.</returns>
@@ -79,6 +175,7 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
         SetPausedAsync(name, false, cancellationToken);
 
     /// <summary>Removes a job with its history, its queue and its dead letters. An instance that has the job adds it again.</summary>
+    /// <remarks>If no scheduled job has the name, this discards all one-off jobs that have it.</remarks>
     /// <param name="name">The name of the job.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns><see langword="false"/> if the job does not exist.</returns>
@@ -86,6 +183,11 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
     {
         if (!JobDefinition.IsName(name))
             return false;
+        bool isOneOff =
+            !await Store.Schedules.ContainsKeyAsync(name, cancellationToken).ConfigureAwait(false)
+            && await Store.OneOffNames.ContainsKeyAsync(name, cancellationToken).ConfigureAwait(false);
+        if (isOneOff)
+            await Store.OneOff(name).RemoveAsync(cancellationToken).ConfigureAwait(false);
         await Store
             .Client.DeletePrimitiveAsync(QuoratePrimitiveKind.WorkQueue, Store.QueueOf(name).Name, cancellationToken)
             .ConfigureAwait(false);
@@ -97,7 +199,7 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
             transaction.Remove(Store.Schedules, name);
             transaction.Remove(Store.Runs, name);
             Store.Audit(transaction, "remove", name);
-            return exists;
+            return exists || isOneOff;
         }
     }
 
@@ -106,6 +208,13 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
             isPaused ? "pause" : "resume",
             name,
             (transaction, store, record) => transaction.Set(store.Schedules, name, JobJson.Write(record with { IsPaused = isPaused })),
+            transaction =>
+            {
+                if (isPaused)
+                    transaction.Set(Store.Paused, name, []);
+                else
+                    transaction.Remove(Store.Paused, name);
+            },
             cancellationToken
         );
 
@@ -113,6 +222,7 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
         string action,
         string name,
         Action<QuorateTransaction, JobStore, ScheduleRecord> change,
+        Action<QuorateTransaction>? changeOneOff,
         CancellationToken cancellationToken
     )
     {
@@ -123,7 +233,20 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
             if (!JobDefinition.IsName(name))
                 return false;
             bool isWaiting = Scope is not null && await transaction.GetAsync(Store.Waiting, name, token).ConfigureAwait(false) is not null;
-            return await ChangeInAsync(isWaiting ? InScope(null).Store : Store, transaction, token).ConfigureAwait(false);
+            bool isScheduled = await ChangeInAsync(isWaiting ? InScope(null).Store : Store, transaction, token).ConfigureAwait(false);
+
+            // The read is direct, because every enqueued job changes the entry and would cause a conflict.
+            if (!await Store.OneOffNames.ContainsKeyAsync(name, token).ConfigureAwait(false))
+                return isScheduled;
+            if (changeOneOff is null)
+                return isScheduled
+                    ? true
+                    : throw new ArgumentException(
+                        $"Cannot {action} the one-off job {name} without arguments. Enqueue it from the application."
+                    );
+            changeOneOff(transaction);
+            Store.Audit(transaction, action, name);
+            return true;
         }
 
         async Task<bool> ChangeInAsync(JobStore store, QuorateTransaction transaction, CancellationToken token)
@@ -147,9 +270,9 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
     }
 }
 
-/// <summary>Describes a scheduled job.</summary>
+/// <summary>Describes a scheduled job, or the one-off jobs of one name.</summary>
 /// <param name="Name">The name of the job.</param>
-/// <param name="Schedule">The cron expression.</param>
+/// <param name="Schedule">The cron expression. It is <c>@never</c> for one-off jobs.</param>
 /// <param name="TimeZone">The id of the schedule's time zone.</param>
 public sealed record QuorateJobInfo(string Name, string Schedule, string TimeZone)
 {
@@ -182,6 +305,15 @@ public sealed record QuorateJobInfo(string Name, string Schedule, string TimeZon
 
     /// <summary>Gets the number of occurrences that are waiting or running.</summary>
     public long Pending { get; init; }
+
+    /// <summary>Gets how many of the <see cref="Pending"/> one-off jobs have not yet entered the queue.</summary>
+    public long Delayed { get; init; }
+
+    /// <summary>Gets a value indicating whether these are one-off jobs.</summary>
+    public bool IsOneOff => ArgumentsMapName is not null;
+
+    /// <summary>Gets the name of the map from the id of each unfinished one-off job to its arguments. Do not change that map.</summary>
+    public string? ArgumentsMapName { get; init; }
 
     /// <summary>Gets the number of occurrences that have failed too often.</summary>
     public long DeadLetters { get; init; }

@@ -25,6 +25,8 @@ internal static class Snippet
             public static QuorateReaderWriterLock rw;
             public static QuorateSemaphore semaphore;
             public static QuorateElection election;
+            public static QuorateJobs jobs;
+            public record Letter : IQuorateJobArguments;
             public static TimeSpan timeout;
             public static bool flag;
             public static extern Task WorkAsync(CancellationToken token = default);
@@ -44,6 +46,7 @@ internal static class Snippet
                 Path.GetFileNameWithoutExtension(file)
                     is "Quorate"
                         or "Quorate.Client"
+                        or "Quorate.Jobs"
                         or "System.Private.CoreLib"
                         or "System.Runtime"
                         or "System.Console"

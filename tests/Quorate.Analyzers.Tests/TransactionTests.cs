@@ -24,6 +24,10 @@ public class TransactionTests
     [InlineData("103", """await map.SetAsync("a", 1); await tx.GetAsync(map, "a");""")]
     [InlineData("103", """await tx.GetAsync(map, "a"); await map.SetAsync("b", 1);""")]
     [InlineData("", """tx.Set(map.WithTimeout(timeout), map.Name, (int)await quorate.GetIdGenerator("i").NextAsync());""")]
+    [InlineData("104", "await jobs.EnqueueAsync(new Letter(), timeout, ct);")]
+    [InlineData("104", """Use(await jobs.TryEnqueueAsync("a", new Letter()));""")]
+    [InlineData("104", """Use(await jobs.CancelAsync("a"));""")]
+    [InlineData("", "Use(await jobs.CancelAsync(tx, await jobs.EnqueueAsync(tx, new Letter())));")]
     public Task A_call_in_a_callback_is_a_warning_only_if_it_cannot_be_correct(string rules, string code) =>
         Snippet.AssertAsync(rules, $"int runs = 0; await quorate.TransactAsync(async (tx, ct) => {{ {code} }});");
 

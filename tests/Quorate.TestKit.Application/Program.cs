@@ -15,6 +15,8 @@ if (!isClient)
     builder.Services.AddQuorate(builder.Configuration.GetSection("Quorate"));
 if (builder.Configuration["job"] is { } schedule)
     builder.Services.AddQuorateJob<Tick>(schedule);
+if (builder.Configuration["letters"] is not null)
+    builder.Services.AddQuorateJob<LetterPrinter, Letter>(static o => (o.RetryDelay, o.MaxAttempts) = (TimeSpan.Zero, 20));
 #endif
 
 using var host = builder.Build();

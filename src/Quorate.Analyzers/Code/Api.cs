@@ -17,7 +17,13 @@ internal static class Api
         method.Parameters.Any(static parameter => parameter.Type.Is("QuorateTransaction"));
 
     public static bool StartsTransaction(this IInvocationOperation call) =>
-        call.TargetMethod.Name == "TransactAsync" && call.TargetMethod.ContainingType.Is("QuorateGroup");
+        call.TargetMethod.Name switch
+        {
+            "TransactAsync" => call.TargetMethod.ContainingType.Is("QuorateGroup"),
+            "EnqueueAsync" or "TryEnqueueAsync" or "CancelAsync" => call.TargetMethod.ContainingType.Is("QuorateJobs")
+                && !call.TargetMethod.TakesTransaction(),
+            _ => false,
+        };
 
     /// <summary>Determines whether a call goes to Quorate, and not to a mock as in <c>mock.Received().AcquireAsync()</c>.</summary>
     public static bool CallsQuorate(this IInvocationOperation call) =>

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
+using Quorate.Http.Data;
 using Quorate.Http.Responses;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>Implements <c>quorate jobs</c>, which lists and manages scheduled jobs.</summary>
+/// <summary>Implements <c>quorate jobs</c>, which lists and manages jobs.</summary>
 internal static class JobsCommand
 {
     public static Command Create()
@@ -15,13 +16,14 @@ internal static class JobsCommand
             HelpName = "SCOPE",
             Recursive = true,
         };
-        var command = new Command("jobs", "List, run, pause or remove scheduled jobs.")
+        var command = new Command("jobs", "List, run, pause, cancel or remove jobs.")
         {
             Change("run", scope, "Add one run of a job, even if the job is paused.", RunAsync),
-            Change("pause", scope, "Skip a job's occurrences until it is resumed.", static (jobs, name, stop) =>
+            Change("pause", scope, "Skip a job's occurrences until it is resumed. One-off jobs wait instead.", static (jobs, name, stop) =>
                 jobs.PauseAsync(name, stop)
             ),
             Change("resume", scope, "Resume a paused job.", static (jobs, name, stop) => jobs.ResumeAsync(name, stop)),
+            Cancel(scope),
             Change(
                 "remove",
                 scope,
@@ -64,7 +66,9 @@ internal static class JobsCommand
 
     private static void Print(JobJson job, bool showsRuns)
     {
-        Console.WriteLine(DataOutput.Sanitize($"{job.Name}: {job.Schedule} ({job.TimeZone})"));
+        Console.WriteLine(
+            DataOutput.Sanitize(job.ArgumentsMap is not null ? $"{job.Name}: one-off" : $"{job.Name}: {job.Schedule} ({job.TimeZone})")
+        );
         if (job.Scope is { } scope)
             Print("scope", scope);
         Print("instances", InstancesOf(job));
@@ -75,6 +79,11 @@ internal static class JobsCommand
         if (job.LastFailure is { } failure)
             Print("last error", $"{failure.Finished} {failure.Error}");
         Print("queue", string.Create(CultureInfo.InvariantCulture, $"{job.Queue}: pending {job.Pending}, dead letters {job.DeadLetters}"));
+        if (job is { Delayed: { } delayed, ArgumentsMap: { } map })
+        {
+            Print("delayed", delayed.ToString(CultureInfo.InvariantCulture));
+            Print("arguments", map);
+        }
     }
 
     private static void Print(string label, string text) => Console.WriteLine($"  {label, -12}{DataOutput.Sanitize(text)}");
@@ -90,6 +99,19 @@ internal static class JobsCommand
         run.Finished is null ? "not finished"
         : run.Error is null ? "succeeded"
         : "failed";
+
+    private static Command Cancel(Option<string> scope)
+    {
+        var id = new Argument<string>("ID") { Description = "Id of the one-off job" };
+        var command = new Command("cancel", "Cancel a one-off job. Exits with 3 if it is running or does not exist.") { id };
+        var options = new ClientCommandOptions(command, hasJson: false);
+        options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
+            await new QuorateJobs(client).InScope(parsed.GetValue(scope)).CancelAsync(parsed.GetValue(id)!, cancelled)
+                ? 0
+                : Program.Fail(JobApi.NotCanceled(parsed.GetValue(id)!), ClientCommandOptions.NotFound)
+        );
+        return command;
+    }
 
     private static Command Change(
         string verb,

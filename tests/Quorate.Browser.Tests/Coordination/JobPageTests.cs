@@ -32,6 +32,33 @@ public sealed class JobPageTests(CoordinationCluster cluster)
         Assert.True(await new QuorateJobs(client).RemoveAsync(Hostile));
     }
 
+    [Fact]
+    public async Task One_off_jobs_without_a_handler_are_shown_with_their_arguments_and_canceled_by_id()
+    {
+        await using var client = cluster.Connect("reminders");
+        var jobs = new QuorateJobs(client).InScope("shop");
+        Assert.True(await jobs.TryEnqueueAsync(Hostile, new Reminder("ada"), new DateTimeOffset(2100, 5, 1, 9, 0, 0, TimeSpan.Zero)));
+        string other = await jobs.EnqueueAsync(new Reminder("bob@example.org"));
+        await using var tab = await cluster.OpenAsync("jobs");
+        await Expect(tab.Row("One-off")).ToContainTextAsync("2100-05-01 09:00:00 UTC");
+        await Expect(tab.Row("One-off")).ToContainTextAsync("1 of them delayed");
+        await tab.CheckAppearanceAsync("one-off-jobs");
+
+        await tab.Button("Cancel a job: Reminder in shop").ClickAsync();
+        await tab.Field("Job id").FillAsync("unknown");
+        await tab.ChooseAsync("Discard the job");
+        await Expect(tab.Dialog).ToContainTextAsync("does not exist in this scope");
+        await tab.Field("Job id").FillAsync(Hostile);
+        await tab.ChooseAsync("Discard the job");
+        await tab.Link("1 pending").ClickAsync();
+
+        await Expect(tab.Row(other)).ToContainTextAsync("bob@example.org");
+        Assert.True(await jobs.RemoveAsync("Reminder"));
+    }
+
+    [QuorateJobName("Reminder")]
+    private sealed record Reminder(string To) : IQuorateJobArguments;
+
     private sealed class Failing : IQuorateJob
     {
         public Task RunAsync(QuorateJobContext context, CancellationToken cancellationToken) => throw new IOException("<b>no paper</b>");

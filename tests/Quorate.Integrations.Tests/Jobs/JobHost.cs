@@ -39,19 +39,30 @@ public abstract class JobHost : IAsyncLifetime
         await Client.DisposeAsync();
     }
 
-    protected async Task<IHost> StartAsync(
+    protected Task<IHost> StartAsync(
         string schedule,
         Action<QuorateJobOptions>? configure = null,
         TimeProvider? clock = null,
         string? servers = null,
         Action<HostApplicationBuilder>? build = null
-    )
+    ) =>
+        StartHostAsync(
+            builder =>
+            {
+                builder.Services.AddQuorateJob<Report>(schedule, configure);
+                build?.Invoke(builder);
+            },
+            clock,
+            servers
+        );
+
+    protected async Task<IHost> StartHostAsync(Action<HostApplicationBuilder> build, TimeProvider? clock = null, string? servers = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton(clock ?? Clock).AddSingleton(this).AddSingleton(Log.CreateLoggerFactory());
-        builder.Services.AddQuorateClient(o => o.ConnectionString = servers ?? _address).AddQuorateJob<Report>(schedule, configure);
+        builder.Services.AddQuorateClient(o => o.ConnectionString = servers ?? _address);
         builder.Services.AddHealthChecks();
-        build?.Invoke(builder);
+        build(builder);
         var host = builder.Build();
         _hosts.Add(host);
         await host.StartAsync();

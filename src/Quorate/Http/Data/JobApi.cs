@@ -3,7 +3,7 @@ using Quorate.Http.Responses;
 
 namespace Quorate.Http.Data;
 
-/// <summary>The HTTP routes that list and manage scheduled jobs (docs/build/jobs.md).</summary>
+/// <summary>The HTTP routes that list and manage jobs (docs/build/jobs.md).</summary>
 internal sealed class JobApi(MemberClient member, DataRequestRunner runner)
 {
     public HttpRoute[] Routes =>
@@ -11,6 +11,8 @@ internal sealed class JobApi(MemberClient member, DataRequestRunner runner)
             new("/api/jobs", runner.Wrap(ListAsync)),
             new("/api/jobs/" + HttpRoute.CatchAll, runner.Wrap(ChangeAsync)) { DisplayPathOverride = "/api/jobs/NAME" },
         ];
+
+    public static string NotCanceled(string id) => $"the job with the id {id} is running, has finished, or does not exist in this scope";
 
     private QuorateJobs Open(HttpContext context) => new QuorateJobs(member.Open(context)).InScope(context.Request.Query["scope"]);
 
@@ -25,6 +27,8 @@ internal sealed class JobApi(MemberClient member, DataRequestRunner runner)
     {
         var (name, action) = DataPath.Of(context);
         var jobs = Open(context);
+        if (context.Request.Method == "POST" && action == "cancel")
+            return Reply.DoneOrMissingAsync(context, jobs.CancelAsync(name), NotCanceled(name));
         var change = (context.Request.Method, action) switch
         {
             ("POST", "run") => jobs.TriggerAsync(name),

@@ -58,13 +58,15 @@ internal sealed record CountJson(long Count) : ResponseJson;
 /// <summary>Identifies the current dead letters.</summary>
 internal sealed record DigestJson(int Count, string Digest) : ResponseJson;
 
-/// <summary>A scheduled job.</summary>
+/// <summary>A scheduled job, or the one-off jobs of one name.</summary>
 /// <param name="NextRun">The next occurrence. A job that is paused or has no further occurrence has none.</param>
 /// <param name="Pending">The number of occurrences that are waiting or running.</param>
 /// <param name="Queue">The name of the job's work queue.</param>
 /// <param name="MovedTo">The scope that continues this unscoped job.</param>
 /// <param name="Instances">The number of running instances that have the job.</param>
 /// <param name="RecentRuns">Up to ten attempts, newest first.</param>
+/// <param name="Delayed">How many of the pending one-off jobs have not yet entered the queue. It is absent for a scheduled job.</param>
+/// <param name="ArgumentsMap">The map from the id of each unfinished one-off job to its arguments. It is absent for a scheduled job.</param>
 internal sealed record JobJson(
     string Name,
     string Schedule,
@@ -79,7 +81,9 @@ internal sealed record JobJson(
     string? Scope,
     string? MovedTo,
     int Instances,
-    IReadOnlyList<JobRunJson> RecentRuns
+    IReadOnlyList<JobRunJson> RecentRuns,
+    long? Delayed,
+    string? ArgumentsMap
 ) : ResponseJson
 {
     public static JobJson Of(QuorateJobInfo job) =>
@@ -97,7 +101,9 @@ internal sealed record JobJson(
             job.Scope,
             job.MovedTo,
             job.Instances,
-            [.. job.RecentRuns.Select(static run => JobRunJson.Of(run)!)]
+            [.. job.RecentRuns.Select(static run => JobRunJson.Of(run)!)],
+            job.IsOneOff ? job.Delayed : null,
+            job.ArgumentsMapName
         );
 }
 

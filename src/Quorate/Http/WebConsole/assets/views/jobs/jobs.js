@@ -1,9 +1,11 @@
 import { Fragment, h } from 'preact';
+import { useState } from 'preact/hooks';
 import { request, requestJson } from '../../lib/api.js';
 import { count, dateTime, number } from '../../lib/format.js';
 import { usePoll } from '../../lib/poll.js';
 import { href } from '../../lib/route.js';
-import { Button } from '../../ui/controls.js';
+import { Button, TextField } from '../../ui/controls.js';
+import { Dialog } from '../../ui/dialog.js';
 import { ErrorNotice, loaded, toast, useAction } from '../../ui/feedback.js';
 import { Badge, Card, Empty, Name, PageHeader } from '../../ui/layout.js';
 import { table } from '../../ui/table.js';
@@ -13,19 +15,24 @@ import { table } from '../../ui/table.js';
 /** @param {import('preact').ComponentChildren} text */
 const detail = text => h('small', { class: 'coordination-detail' }, text);
 
+/** @type {(text: string, job: Pick<Job, 'name' | 'scope'>) => string} */
+const labelOf = (text, { name, scope }) => `${text}: ${name}${scope ? ` in ${scope}` : ''}`;
+
 export function Jobs() {
   const poll = usePoll(signal => /** @type {Promise<JobList>} */ (requestJson('api/jobs', { signal })), []);
   const { busy, error, run } = useAction();
+  const [canceling, setCanceling] = useState(/** @type {Job | null} */ (null));
 
   /** @type {(job: Job, key: string, text: string, done: string) => import('preact').ComponentChild} */
   const action = ({ name, scope }, key, text, done) => h(Button, {
-    disabled: busy, label: `${text}: ${name}${scope ? ` in ${scope}` : ''}`,
+    disabled: busy, label: labelOf(text, { name, scope }),
     onClick: () => run(() => request('api/jobs/', { method: 'POST', query: { name, key, scope } }).then(() => toast(done))),
   }, text);
 
   return h(Fragment, null,
-    h(PageHeader, { title: 'Jobs', description: 'The scheduled jobs of your applications. Times are in UTC.' }),
+    h(PageHeader, { title: 'Jobs', description: 'The scheduled and one-off jobs of your applications. Times are in UTC.' }),
     h(ErrorNotice, { error }),
+    canceling && h(CancelDialog, { scope: canceling.scope, onClose: () => setCanceling(null) }),
     h(Card, null, loaded(poll, ({ jobs }) => table({
       label: 'Jobs', rows: jobs, key: job => job.queue,
       empty: h(Empty, { title: 'No jobs' }, 'A job is listed when an application that calls AddQuorateJob has started.'),
@@ -39,7 +46,8 @@ export function Jobs() {
         {
           title: 'Actions', kind: 'actions',
           cell: job => [
-            action(job, 'run', 'Run now', 'One run was added to the queue.'),
+            job.argumentsMap ? h(Button, { label: labelOf('Cancel a job', job), onClick: () => setCanceling(job) }, 'Cancel a job')
+              : action(job, 'run', 'Run now', 'One run was added to the queue.'),
             job.paused ? action(job, 'resume', 'Resume', 'The job was resumed.') : action(job, 'pause', 'Pause', 'The job was paused.'),
           ],
         },
@@ -47,11 +55,20 @@ export function Jobs() {
     }))));
 }
 
+/** @param {{scope?: string, onClose: () => void}} props */
+function CancelDialog({ scope, onClose }) {
+  const [id, setId] = useState('');
+  const onSubmit = () => request('api/jobs/', { method: 'POST', query: { name: id, key: 'cancel', scope } })
+    .then(() => toast('The job was canceled.'));
+  return h(Dialog, { title: 'Cancel a one-off job', action: 'Discard the job', danger: true, onSubmit, onClose },
+    h(TextField, { label: 'Job id', value: id, onChange: setId, required: true, hint: 'A job that is running cannot be canceled.' }));
+}
+
 /** @param {Job} job */
-const title = ({ name, scope, schedule, timeZone }) => [
+const title = ({ name, scope, schedule, timeZone, argumentsMap }) => [
   h(Name, { text: name }),
   scope && detail(['Scope ', h(Name, { text: scope })]),
-  detail([h('code', null, schedule), ` ${timeZone}`]),
+  detail(argumentsMap ? 'One-off' : [h('code', null, schedule), ` ${timeZone}`]),
 ];
 
 /** @param {Job} job */
@@ -70,8 +87,9 @@ function lastRun({ lastRun: run }) {
 }
 
 /** @param {Job} job */
-const queue = ({ queue: name, pending, deadLetters }) => [
-  h('a', { href: href('queues', { name }) }, `${number(pending)} pending`),
+const queue = ({ queue: name, pending, deadLetters, delayed = 0, argumentsMap }) => [
+  h('a', { href: argumentsMap ? href('maps', { name: argumentsMap }) : href('queues', { name }) }, `${number(pending)} pending`),
+  delayed > 0 && detail(`${number(delayed)} of them delayed`),
   deadLetters > 0 && detail(h('a', { href: href('queues', { name, show: 'dead' }) }, count(deadLetters, 'dead letter'))),
 ];
 

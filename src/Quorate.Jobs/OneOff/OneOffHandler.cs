@@ -1,0 +1,36 @@
+using System.Reflection;
+
+namespace Quorate.Jobs;
+
+/// <summary>Connects the stored arguments of a one-off job to its class.</summary>
+/// <param name="BindAsync">Reads the arguments of the job with an id, and returns the call that runs it.</param>
+internal sealed record OneOffHandler(int Parallelism, Func<OneOffStore, string, CancellationToken, Task<JobCall>> BindAsync)
+{
+    public static OneOffHandler Of<T>(int parallelism)
+        where T : IQuorateJobArguments =>
+        parallelism is >= 1 and <= 1_000
+            ? new(parallelism, ReadAsync<T>)
+            : throw new ArgumentException($"The job {NameOf(typeof(T))} has an invalid option: Parallelism must be from 1 to 1,000.");
+
+    /// <summary>Includes the enclosing types, because many applications nest a type named Command in each feature.</summary>
+    public static string NameOf(Type arguments)
+    {
+        if (arguments.IsAbstract || arguments.IsGenericType)
+            throw new ArgumentException(
+                $"{arguments} cannot identify a job, because it is abstract or generic. Use the job's own class or record."
+            );
+        string name = arguments.GetCustomAttribute<QuorateJobNameAttribute>()?.Name ?? arguments.FullName!.Split('.')[^1].Replace('+', '.');
+        return JobDefinition.IsName(name)
+            ? name
+            : throw new ArgumentException($"The job name of {arguments} {JobDefinition.NameRule}. Set it with [QuorateJobName].");
+    }
+
+    private static async Task<JobCall> ReadAsync<T>(OneOffStore store, string id, CancellationToken cancellationToken)
+        where T : IQuorateJobArguments
+    {
+        var map = store.ArgumentsOf<T>();
+        if (await map.GetAsync(id, cancellationToken).ConfigureAwait(false) is not { Value: { } arguments })
+            return (_, _, _) => throw new QuorateException($"The arguments of the job {id} were removed from the map {map.Name}.");
+        return (job, context, token) => ((IQuorateJob<T>)job).RunAsync(arguments, context, token);
+    }
+}
