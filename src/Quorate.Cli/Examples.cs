@@ -141,6 +141,7 @@ internal static class Examples
             "quorate state-machine repair" => [$"{path} bank --keep web1-3fa85f64"],
             "quorate services" => ["quorate services", "quorate services --json"],
             "quorate jobs" => ["quorate jobs", "quorate jobs --json"],
+            "quorate jobs cancel" => [$"{path} expire-7 --scope shop"],
             "quorate jobs run" or "quorate jobs pause" or "quorate jobs resume" or "quorate jobs remove" => [$"{path} NightlyReport"],
             "quorate queue dead retry" => ["quorate queue dead retry mails 4294967301 4294967305", "quorate queue dead retry mails --all"],
             "quorate queue dead remove" => ["quorate queue dead remove mails 4294967301"],

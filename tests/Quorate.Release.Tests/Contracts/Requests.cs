@@ -163,6 +163,7 @@ internal static class Requests
         new("POST", "/api/jobs/none/pause"),
         new("POST", "/api/jobs/none/resume"),
         new("DELETE", "/api/jobs/none"),
+        new("POST", "/api/jobs/none/cancel"),
         new("POST", "/api/autopilot/pause"),
         new("POST", "/api/autopilot/resume"),
     ];
