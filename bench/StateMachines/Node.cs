@@ -7,8 +7,8 @@ namespace StateMachines;
 internal abstract class Node
 {
     private const int Keys = 1024;
-    private const int Queries = 2_000_000;
-    private static readonly TimeSpan s_turn = TimeSpan.FromSeconds(1);
+    private const int Queries = 1_000_000;
+    private static readonly TimeSpan s_turn = TimeSpan.FromSeconds(0.5);
     private static readonly string s_value = new('v', 100);
 
     protected abstract bool IsLeader { get; }

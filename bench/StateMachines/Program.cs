@@ -1,8 +1,8 @@
 using StateMachines;
 
 // Runs three processes for each system, and switches the load between the systems, because a machine's speed drifts.
-const int Rounds = 5;
-const int WarmUpRounds = 3;
+const int Rounds = 7;
+const int WarmUpRounds = 14; // Quorate has much more code for the JIT compiler than dotNext
 
 if (args is ["node", var system, var index, var ports, var directory])
 {

@@ -13,11 +13,13 @@ internal sealed class PendingCommand(ReadOnlyMemory<byte> bytes, CancellationTok
     public (object? Result, Exception? Thrown)? Outcome { get; set; }
 }
 
-/// <summary>Appends a copy's commands in order. Those that arrive during an append share the next record.</summary>
+/// <summary>Appends a copy's commands in order. Those that arrive before a record is applied share the next one.</summary>
 internal sealed class CommandSender(MachineCopy copy)
 {
     private const int RecordBytes = 64 * 1024;
-    private readonly Channel<PendingCommand> _queue = Channel.CreateUnbounded<PendingCommand>(new() { SingleReader = true });
+    private readonly Channel<PendingCommand> _queue = Channel.CreateUnbounded<PendingCommand>(
+        new() { SingleReader = true, AllowSynchronousContinuations = true }
+    );
 
     /// <summary>Gets whether an append has succeeded, which proves that the user may write.</summary>
     public bool HasWritten { get; private set; }
@@ -38,10 +40,15 @@ internal sealed class CommandSender(MachineCopy copy)
                 copy.ThrowIfStopped();
                 Take(commands, RecordBytes);
                 if (commands.Count > 0)
-                    _ = CompleteAsync(id, commands, state, await AppendAsync(id, commands, state).ConfigureAwait(false));
+                    await CompleteAsync(id, commands, state, await AppendAsync(id, commands, state).ConfigureAwait(false))
+                        .ConfigureAwait(false);
+                if (commands.Count > 1 || _queue.Reader.TryPeek(out _))
+                    await Task.Yield(); // lets the callers that continue now join the next record
             }
             catch (Exception failure)
             {
+                if (commands is not [] && failure is QuorateUnavailableException { IsOutage: false })
+                    copy.NeedsSpace = true;
                 // Commands behind an outage would otherwise wait for one timeout per record.
                 if (commands is [] || failure is QuorateUnavailableException { IsOutage: true })
                     Take(commands, long.MaxValue);
@@ -69,6 +76,7 @@ internal sealed class CommandSender(MachineCopy copy)
     private async Task CompleteAsync(Guid id, List<PendingCommand> commands, MachineState state, long position)
     {
         HasWritten = true;
+        copy.NeedsSpace = false;
         try
         {
             if (!await copy.ReachesAsync(state, position, CancellationToken.None).ConfigureAwait(false) || commands[^1].Outcome is null)

@@ -75,7 +75,7 @@ internal sealed class LogFollower(MachineCopy copy)
             Publish(state = await LoadAsync(token).ConfigureAwait(false));
         else if (await _store.Log.GetAsync(last, token).ConfigureAwait(false) is null)
             throw Damaged();
-        await foreach (var next in _store.Log.WatchEventsAsync(null, token).ConfigureAwait(false))
+        await foreach (var next in copy.Pacer.PaceAsync(_store.Log.WatchEventsAsync(null, token), token).ConfigureAwait(false))
         {
             if (next.GapReason == WatchGapReason.DataReplaced)
             {

@@ -21,6 +21,8 @@ internal sealed class MachineCopy(MachineStore store, MachineClass type)
 
     public Signal Changed { get; } = new();
 
+    public ReadPacer Pacer { get; } = new();
+
     /// <summary>Gets the signal that a checkpoint is due or was passed, or that the state was replaced.</summary>
     public Signal UpkeepDue { get; } = new();
 
@@ -32,6 +34,9 @@ internal sealed class MachineCopy(MachineStore store, MachineClass type)
 
     /// <summary>Gets or sets the state that receives the records. It becomes <see cref="State"/> once it has caught up.</summary>
     public MachineState? Applying { get; set; }
+
+    /// <summary>Gets or sets whether a full cluster has refused a command since this copy last tried to free memory.</summary>
+    public bool NeedsSpace { get; set; }
 
     /// <summary>Replaces the state. Without one, calls throw the failure, or wait if there is none.</summary>
     public void Publish(MachineState? state, Func<Exception>? failure = null)
@@ -80,6 +85,7 @@ internal sealed class MachineCopy(MachineStore store, MachineClass type)
         {
             if (state.Position >= position)
                 return true;
+            Pacer.Demand();
             if (!await Signal.WaitBrieflyAsync(changed, token).ConfigureAwait(false))
                 break;
         }

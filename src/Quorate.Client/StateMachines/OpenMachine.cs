@@ -96,6 +96,7 @@ internal sealed class OpenMachine<TState> : QuorateStateMachine<TState>, IDispos
             _copy.ThrowIfStopped();
             if (_copy.State is { } state && state.TryQuery(condition, CodecOf<bool>(), out bool holds) && holds)
                 return;
+            _copy.Pacer.Demand();
             await changed.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
     }

@@ -8,6 +8,11 @@ internal abstract class Codec(Type type)
 {
     public const string UsesReflection = "A state machine finds its commands and fields by reflection.";
     public const int MaxDepth = 1000;
+    private const int MaxScratchBytes = 64 * 1024;
+
+    /// <summary>The JSON writer requests 4 KiB even for a small command, so the buffer is reused.</summary>
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? s_scratch;
 
     public Type Type { get; } = type;
 
@@ -25,10 +30,14 @@ internal abstract class Codec(Type type)
 
     public ReadOnlyMemory<byte> Encode(object? value, int expectedBytes = 256)
     {
-        var bytes = new ArrayBufferWriter<byte>(expectedBytes);
+        (var bytes, s_scratch) = (s_scratch?.Capacity >= expectedBytes ? s_scratch : new(expectedBytes), null);
+        bytes.ResetWrittenCount();
         using (var json = new Utf8JsonWriter(bytes, new() { SkipValidation = true, MaxDepth = MaxDepth }))
             new GraphWriter(json).Write(this, value);
-        return bytes.WrittenMemory;
+        if (bytes.Capacity > MaxScratchBytes)
+            return bytes.WrittenMemory;
+        s_scratch = bytes;
+        return bytes.WrittenSpan.ToArray();
     }
 
     public object? Decode(ReadOnlySpan<byte> bytes)
