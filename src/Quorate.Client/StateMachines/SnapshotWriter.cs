@@ -12,6 +12,7 @@ internal sealed class SnapshotWriter(MachineCopy copy, CopyRoster roster, Snapsh
 
     public bool HasWork(MachineState state, Catalog catalog) =>
         catalog.CopyToKeep == copy.Name
+        || copy.NeedsSpace
         || (
             catalog.Mismatch is null
             && (catalog.Snapshots.Length > 2 ? MayTrim(state, catalog) : IsCheckpointDue(state) || IsUnstored(state, catalog))
@@ -27,15 +28,18 @@ internal sealed class SnapshotWriter(MachineCopy copy, CopyRoster roster, Snapsh
             return;
         await using var held = grant.ConfigureAwait(false);
         var store = copy.Store.FencedBy(grant);
+        (bool needsSpace, copy.NeedsSpace) = (copy.NeedsSpace, false);
         try
         {
-            await WorkAsync(store, isForced, token).ConfigureAwait(false);
+            await WorkAsync(store, isForced || needsSpace, token).ConfigureAwait(false);
         }
         catch (QuorateUnavailableException full) when (!full.IsOutage)
         {
             await FreeMemoryAsync(store, token).ConfigureAwait(false);
             throw;
         }
+        if (needsSpace)
+            await FreeMemoryAsync(store, token).ConfigureAwait(false);
     }
 
     private static double AgeOf(MachineState state) => Stopwatch.GetElapsedTime(state.CheckpointTimestamp).TotalSeconds;

@@ -66,8 +66,14 @@ internal static class CapacityRules
     private static CapacityNeed NeedOfOne(in ClientRequest request)
     {
         var need = Max(request.Operation?.Capacity ?? CapacityNeed.Data, request.Actions().Capacity);
-        return need == CapacityNeed.Data && request.Path == RequestPath.Command ? CapacityNames.NeedOf(request.Kind, request.Name) : need;
+        if (need != CapacityNeed.Data || request.Path != RequestPath.Command)
+            return need;
+        return IsMachineCommand(request) ? CapacityNeed.Headroom : CapacityNames.NeedOf(request.Kind, request.Name);
     }
+
+    /// <summary>Commands leave memory for the fenced checkpoint and the snapshot, without which their log cannot be trimmed.</summary>
+    private static bool IsMachineCommand(in ClientRequest request) =>
+        request.Kind == PrimitiveKind.Log && request.Name.EndsWith(":state-machine"u8) && request.Fence.Kind == default;
 
     private static CapacityNeed Max(CapacityNeed a, CapacityNeed b) => a > b ? a : b;
 }
