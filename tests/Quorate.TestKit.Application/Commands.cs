@@ -4,6 +4,7 @@ namespace Quorate.TestKit.Application;
 internal sealed class Commands(QuorateClient client, CancellationToken stopping)
 {
     private readonly List<object> _kept = [];
+    private readonly MachineCommands _machine = new(client);
 
     /// <summary>Gets or sets the function that asks an embedded member for its status.</summary>
     public Func<Task>? ReadStatus { get; set; }
@@ -35,6 +36,8 @@ internal sealed class Commands(QuorateClient client, CancellationToken stopping)
             ["lead", var name] => Keep(LeadAsync(name)),
             ["follow", var map] => Keep(FollowAsync(map)),
             ["work", var queue] => Keep(WorkAsync(queue)),
+            ["machine", "load", var queries] => Keep(_machine.LoadAsync(readsLocally: queries == "local")),
+            ["machine", .. var rest] => _machine.RunAsync(rest),
             ["status"] => ReadStatus!(),
             ["soak", var groups, var connectionString] => Soak.RunAsync(client, connectionString, int.Parse(groups)),
             ["measure"] => Task.Run(static () => Print(Usage.Describe())),

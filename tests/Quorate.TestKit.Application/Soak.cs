@@ -13,6 +13,7 @@ internal static class Soak
             await Task.WhenAll([
                 UseGroupAsync(client, NewName()),
                 UseGossipAsync(client, NewName()),
+                UseStateMachineAsync(client, NewName()),
                 UseClientAsync(connectionString, NewName()),
                 .. Enumerable.Range(0, NamesPerGroup).Select(_ => UsePrimitivesAsync(client, NewName())),
                 .. Enumerable.Range(0, NamesPerGroup).Select(_ => UseMessagesAsync(client, NewName())),
@@ -39,6 +40,13 @@ internal static class Soak
         await gossip.GetCounter(name).AddAsync(1);
         await ReadFirstAsync(gossip.GetCounter(name).FollowAsync());
         await client.Groups.DeleteAsync(name);
+    }
+
+    private static async Task UseStateMachineAsync(QuorateClient client, string name)
+    {
+        await using (var copy = await client.OpenStateMachineAsync<Registers>(name))
+            await copy.ExecuteAsync(new Swap(1, 1));
+        await client.DeleteStateMachineAsync(name);
     }
 
     /// <summary>The end of the session must remove the entry.</summary>
