@@ -53,7 +53,7 @@ internal sealed class MachineCommands(QuorateClient client)
             try
             {
                 var (value, writes) = await call(id);
-                Print($"returned {id} {Stopwatch.GetTimestamp()} {value} {writes}");
+                Print($"after {kind} {id} {Stopwatch.GetTimestamp()} {value} {writes}");
             }
             catch (QuorateUnavailableException)
             {

@@ -16,6 +16,7 @@ public sealed class MachineHealthTests
             (o.Data, o.Listen, o.SegmentBytes) = (data.Path, $"127.0.0.1:{Ports.Free()}", ClusterOptions.SmallSegmentBytes)
         );
         builder.Services.AddQuorateStateMachine<Tally>("tally");
+        builder.Services.AddHealthChecks().AddQuorate();
         using var host = builder.Build();
         await host.StartAsync();
         var client = host.Services.GetRequiredService<QuorateClient>();

@@ -29,7 +29,7 @@ internal sealed class RegisterHistory : ISequentialModel
                         Called = long.Parse(time),
                     };
                     break;
-                case ["returned", var id, var time, var value, var writes]:
+                case ["after", _, var id, var time, var value, var writes]:
                     (calls[id].Returned, calls[id].Output, calls[id].Output2) = (long.Parse(time), long.Parse(value), long.Parse(writes));
                     break;
                 case ["refused", var id]:
@@ -39,8 +39,7 @@ internal sealed class RegisterHistory : ISequentialModel
         return calls.Values.Where(static call => call.Kind == Swap || !call.Unknown);
     }
 
-    public static int CountCommands(TestApplication application) =>
-        Of(application).Count(static call => call is { Kind: Swap, Unknown: false });
+    public static int CountCommands(TestApplication application) => application.Process.Output.AsSpan().Count("after swap");
 
     public bool Step((long A, long B) state, Operation operation, out (long A, long B) next)
     {
