@@ -251,6 +251,8 @@ export interface Job {
   movedTo?: string;
   instances: number;
   recentRuns: JobRun[];
+  delayed?: number;
+  argumentsMap?: string;
 }
 
 export interface JobRun {
@@ -625,6 +627,35 @@ export interface Stat {
   ephemeralOwner: string;
   dataLength: number;
   numChildren: number;
+}
+
+export interface StateMachine {
+  name: string;
+  lastPosition: number;
+  snapshots: StateMachineSnapshot[];
+  copies: StateMachineCopy[];
+  mismatch?: string;
+}
+
+export interface StateMachineCopy {
+  name: string;
+  version: number;
+  comparedPosition: number;
+  problem?: string;
+}
+
+export interface StateMachineSnapshot {
+  position: number;
+  time: string;
+  version: number;
+  bytes: number;
+  hash: string;
+  copy: string;
+}
+
+export interface StateMachines {
+  stateMachines: StateMachine[];
+  more: boolean;
 }
 
 export interface Status {
