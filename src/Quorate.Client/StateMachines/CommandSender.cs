@@ -66,7 +66,12 @@ internal sealed class CommandSender(MachineCopy copy)
 
     private Task<long> AppendAsync(Guid id, List<PendingCommand> commands, MachineState state)
     {
-        var record = new MachineRecord(id, state.Version > 0 ? state.Version : copy.Class.Version, copy.Store.Client.TestTime);
+        var record = new MachineRecord(
+            id,
+            state.Version > 0 ? state.Version : copy.Class.Version,
+            copy.Store.Client.TestTime,
+            copy.Class.Build
+        );
         record.Commands.AddRange(commands.Select(static command => command.Bytes));
         copy.Sent[id] = commands;
         return copy.Store.Log.AppendAsync(record.ToBytes());

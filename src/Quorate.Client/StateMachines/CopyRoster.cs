@@ -5,8 +5,11 @@ namespace Quorate.Client.StateMachines;
 /// <summary>Registers a copy, and knows what the other open copies can read (state-machines.md §6).</summary>
 internal sealed class CopyRoster(MachineCopy copy, CommandSender sender) : IAsyncDisposable
 {
+    private const int ReconnectMilliseconds = 60_000;
     private QuorateRegistration<byte[]>? _registration;
     private CopyEntry? _registered;
+    private long? _entryVersion;
+    private long _keepsAbsentUntil;
     private bool _wasDenied;
     private volatile Dictionary<string, string> _copyLackingName = [];
 
@@ -22,6 +25,9 @@ internal sealed class CopyRoster(MachineCopy copy, CommandSender sender) : IAsyn
     public async Task RefreshAsync(CancellationToken token)
     {
         var others = (await copy.Store.ReadCopiesAsync(token).ConfigureAwait(false)).FindAll(entry => entry.Copy.Name != copy.Name);
+        var older = Others.FindAll(other => other.Copy.Version < copy.Class.Version);
+        if (older is not [] && await MayOthersReconnectAsync(token).ConfigureAwait(false))
+            others = [.. others.UnionBy(older, static other => other.Copy.Name)];
         var lacking = new Dictionary<string, string>();
         foreach (var other in others.Where(other => other.Copy.Version >= (copy.State?.Version ?? 0)))
         foreach (string name in copy.Class.CommandNames.Split(' ').Except(other.CommandNames.Split(' ')))
@@ -34,7 +40,8 @@ internal sealed class CopyRoster(MachineCopy copy, CommandSender sender) : IAsyn
         var entry = new CopyEntry(
             new(copy.Name, copy.Class.Version, compared, copy.Problems.Summary),
             copy.Class.StateNames,
-            copy.Class.CommandNames
+            copy.Class.CommandNames,
+            copy.Class.Build
         );
         if (entry == _registered || IsReadOnly)
             return;
@@ -45,7 +52,7 @@ internal sealed class CopyRoster(MachineCopy copy, CommandSender sender) : IAsyn
                 _registration = await copy.Store.Copies.RegisterUpdatableAsync(copy.Name, value, token).ConfigureAwait(false);
             else
                 await _registration.UpdateAsync(value, token).ConfigureAwait(false);
-            _registered = entry;
+            (_registered, _entryVersion) = (entry, await ReadEntryVersionAsync(token).ConfigureAwait(false));
         }
         catch (QuorateNotAllowedException) when (!sender.HasWritten)
         {
@@ -68,19 +75,24 @@ internal sealed class CopyRoster(MachineCopy copy, CommandSender sender) : IAsyn
     {
         if (_copyLackingName is not { Count: > 0 } lacking)
             return;
-        for (var json = Codec.Read(command); json.Read(); )
-            if (
-                json.TokenType == JsonTokenType.PropertyName
-                && json.GetString() is { } name
-                && lacking.TryGetValue(name, out string? other)
-                && json.Read()
-                && !Codec.IsEmpty(json)
-            )
+        foreach (string name in MemberNames.UsedIn(command))
+            if (lacking.TryGetValue(name, out string? other))
                 throw new QuorateUnavailableException(
-                    $"Cannot execute this command on {copy.Store} yet: the open copy {other} does not know \"{name.TrimStart('$')}\". "
+                    $"Cannot execute this command on {copy.Store} yet: the open copy {other} does not know \"{name.TrimStart('.', '$')}\". "
                         + "Try again when all copies run this release."
                 );
     }
 
     public ValueTask DisposeAsync() => _registration?.DisposeAsync() ?? default;
+
+    /// <summary>An outage that has ended this copy's session may have ended those of older copies, which a new version would stop.</summary>
+    private async Task<bool> MayOthersReconnectAsync(CancellationToken token)
+    {
+        if (await ReadEntryVersionAsync(token).ConfigureAwait(false) is var version && version != _entryVersion)
+            (_entryVersion, _keepsAbsentUntil) = (version, Environment.TickCount64 + ReconnectMilliseconds);
+        return Environment.TickCount64 < _keepsAbsentUntil;
+    }
+
+    private async Task<long?> ReadEntryVersionAsync(CancellationToken token) =>
+        (await copy.Store.Copies.GetAsync(copy.Name, token).ConfigureAwait(false))?.Version;
 }

@@ -59,6 +59,8 @@ internal sealed class LogFollower(MachineCopy copy)
             $"{(position is null ? "cannot be loaded" : $"has stopped at record {position}")} in copy {copy.Name}. {failure.Message}";
         if (failure is System.Text.Json.JsonException)
             text += " Nothing is skipped: run a release that can read this data.";
+        else if (position is not null && MachineState.IsShortage(failure))
+            text += " If no copy can apply that command, deploy a class that throws another exception for it.";
         copy.Problems.Set(Problem.Stopped, text, failure);
         text = $"The {_store} {text}";
         copy.Publish(null, () => failure is QuorateNotAllowedException ? new QuorateNotAllowedException(text, failure)
@@ -112,7 +114,11 @@ internal sealed class LogFollower(MachineCopy copy)
         CheckVersion(record.Version);
         state.Apply(message, record, copy.Sent.GetValueOrDefault(record.Id));
         if (state != copy.State)
+        {
+            if (record.Build is { } build && build != copy.Class.Build)
+                state.Unconfirmed = message.Position;
             return;
+        }
         copy.Changed.Raise();
         if (record.Commands is [] || state.TailBytes >= state.TailLimit)
             copy.UpkeepDue.Raise();

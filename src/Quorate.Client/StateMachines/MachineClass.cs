@@ -15,6 +15,7 @@ internal sealed class MachineClass
     {
         Version = type.GetCustomAttribute<StateMachineVersionAttribute>()?.Version ?? 1;
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(Version);
+        Build = type.Module.ModuleVersionId.GetHashCode();
         var (state, commands) = (new Codecs(type.Assembly, acceptsViews: false), new Codecs(type.Assembly, acceptsViews: true));
         State = state.GetExact(type);
         var methods = type.GetMethods(Methods).Where(IsHandler).ToLookup(static method => method.GetParameters()[0].ParameterType);
@@ -23,7 +24,7 @@ internal sealed class MachineClass
         if (_handlers.Count == 0)
             throw new NotSupportedException($"{type} has no commands. Add a method whose parameter implements IStateMachineCommand.");
         Commands = commands.AddChoices(new(typeof(IStateMachineCommand), null), _handlers.Keys, "command");
-        (StateNames, CommandNames) = (string.Join(' ', state.Names), string.Join(' ', commands.Names));
+        (StateNames, CommandNames) = (MemberNames.ReadableBy(State, withValues: false), MemberNames.ReadableBy(Commands, withValues: true));
         Initial = State.Encode(Activator.CreateInstance(type));
         if (!Initial.Span.SequenceEqual(State.Encode(Activator.CreateInstance(type)).Span))
             throw new NotSupportedException(
@@ -32,6 +33,9 @@ internal sealed class MachineClass
     }
 
     public int Version { get; }
+
+    /// <summary>Gets a number that changes with the code in the class's assembly.</summary>
+    public int Build { get; }
 
     public Codec State { get; }
 
@@ -78,11 +82,21 @@ internal sealed class MachineClass
         && command.IsAssignableTo(typeof(IStateMachineCommand))
         && (rest is [] || (rest is [var second] && second.ParameterType == typeof(StateMachineContext)));
 
+    /// <summary>Finds a method such as <c>Apply(IStateMachineCommand)</c>, whose helper must not be taken for the handler.</summary>
+    private static bool IsDispatcher(MethodInfo method, Type command) =>
+        method.GetParameters() is [{ ParameterType: var first }, ..]
+        && first.IsAssignableFrom(command)
+        && (method.Name == "Apply" || (method.IsPublic && first.IsAbstract && first.IsAssignableTo(typeof(IStateMachineCommand))));
+
     private Handler CreateHandler(Type command, MethodInfo[] candidates)
     {
         if ((candidates is [_] ? candidates : Array.FindAll(candidates, static one => one.Name == "Apply")) is not [var method])
             throw new NotSupportedException(
                 $"{State.Type} has several methods that take a {command.Name}. Name exactly one of them Apply."
+            );
+        if (method.Name != "Apply" && Array.Find(State.Type.GetMethods(Methods), one => IsDispatcher(one, command)) is { } bypassed)
+            throw new NotSupportedException(
+                $"{State.Type}.{method.Name} would receive each {command.Name} instead of {bypassed.Name}. Add a method Apply({command.Name})."
             );
         var result = command.GetInterface(typeof(IStateMachineCommand<>).Name)?.GenericTypeArguments[0];
         if (!method.ReturnType.IsAssignableTo(result ?? typeof(void)) || method.IsDefined(typeof(AsyncStateMachineAttribute)))

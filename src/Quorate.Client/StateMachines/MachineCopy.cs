@@ -6,7 +6,9 @@ namespace Quorate.Client.StateMachines;
 /// <summary>Holds the state that callers see, and lets them wait for it. <see cref="LogFollower"/> advances and replaces that state.</summary>
 internal sealed class MachineCopy(MachineStore store, MachineClass type)
 {
-    public const string StalledText = "has been applying one command for more than 30 s. Look for a command or query that does not return.";
+    public const string StalledText =
+        "has been applying one command for more than 30 s. Look for a command or query that does not return, and deploy a class "
+        + "that throws an exception instead.";
     private volatile MachineState? _state;
     private volatile Func<Exception>? _failure;
     private volatile bool _isClosed;

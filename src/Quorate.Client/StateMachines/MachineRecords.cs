@@ -6,7 +6,8 @@ namespace Quorate.Client.StateMachines;
 
 /// <summary>A record of the log: a line with these properties, and a line for each command. A checkpoint has no commands.</summary>
 /// <param name="TestTime">The time of a test's fake clock, which replaces that of the cluster.</param>
-internal sealed record MachineRecord(Guid Id, int Version, DateTimeOffset? TestTime)
+/// <param name="Build">The build that sent the commands, and returned their results.</param>
+internal sealed record MachineRecord(Guid Id, int Version, DateTimeOffset? TestTime, int? Build = null)
 {
     public const int MaxCommandBytes = 1 << 20;
 
@@ -61,7 +62,7 @@ internal sealed record Catalog(StateMachineSnapshot[] Snapshots, long RepairedAt
 }
 
 /// <summary>The registration of an open copy, with the names of the fields and types that it can read.</summary>
-internal sealed record CopyEntry(StateMachineCopy Copy, string StateNames, string CommandNames);
+internal sealed record CopyEntry(StateMachineCopy Copy, string StateNames, string CommandNames, int Build);
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(MachineRecord))]

@@ -13,7 +13,7 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
     [ThreadStatic]
     private static bool s_isApplying;
 
-    private readonly Lock _gate = new();
+    private readonly object _gate = new();
 
     /// <summary>The commands that have taken effect since the checkpoint.</summary>
     private readonly List<(MachineRecord Record, int Index)> _tail = [];
@@ -34,6 +34,9 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
 
     /// <summary>Gets or sets the position with which a read detects that the log was replaced.</summary>
     public WatchPosition? Cursor { get; set; }
+
+    /// <summary>Gets or sets the last record of another build that was applied while loading, until that build has compared itself.</summary>
+    public long? Unconfirmed { get; set; }
 
     /// <summary>Gets the version whose rules apply, or 0 before the first record.</summary>
     public int Version { get; private set; } = start.Info.Version;
@@ -69,12 +72,22 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
 
     public bool TryQuery<TState, TResult>(Func<TState, TResult> query, Codec results, out TResult result)
     {
-        lock (_gate)
+        result = default!;
+        for (int wait = 0; !Monitor.TryEnter(_gate, wait); wait = 1000)
+            if (IsStalled)
+                return false;
+        try
         {
-            result = _object is null ? default! : query((TState)_object);
+            if (_object is null)
+                return false;
+            result = query((TState)_object);
             if (!results.IsImmutable && results.Copy(result) is TResult copy)
                 result = copy;
-            return _object is not null;
+            return true;
+        }
+        finally
+        {
+            Monitor.Exit(_gate);
         }
     }
 

@@ -4,6 +4,7 @@ namespace Quorate.Client.StateMachines;
 internal sealed class SnapshotComparer(MachineCopy copy, CopyRoster roster)
 {
     private readonly WeakReference<MachineState?> _state = new(null);
+    private readonly HashSet<string> _witnesses = [];
     private (StateMachineSnapshot Snapshot, string Text)? _found;
 
     public long Position { get; private set; }
@@ -27,8 +28,28 @@ internal sealed class SnapshotComparer(MachineCopy copy, CopyRoster roster)
             catalog = roster.IsReadOnly
                 ? AddMismatch(catalog)
                 : await copy.Store.UpdateCatalogAsync(AddMismatch, token).ConfigureAwait(false);
+        Confirm(state, catalog);
         copy.Problems.Set(Problem.Mismatch, catalog.Mismatch is null ? null : Describe(catalog.Mismatch));
         return catalog;
+    }
+
+    /// <summary>A changed rule causes no mismatch if the copies that returned the results have stopped without a snapshot.</summary>
+    private void Confirm(MachineState state, Catalog catalog)
+    {
+        if (state.Unconfirmed is not { } last)
+            return;
+        var open = roster.Others.FindAll(other => other.Build != copy.Class.Build);
+        _witnesses.UnionWith(open.Select(static other => other.Copy.Name));
+        bool isConfirmed =
+            open.Exists(other => other.Copy.ComparedPosition > last)
+            || catalog.Snapshots.Any(one => one.Position > last && _witnesses.Contains(one.Copy));
+        if (isConfirmed || open is [])
+            state.Unconfirmed = null;
+        if (!isConfirmed && open is [])
+            copy.Problems.Warn(
+                $"has repeated records {state.LoadedAt + 1} to {last}, which another build left without a snapshot. If this build changes "
+                    + "a rule without a test of the context's Version, check the state: their results may have changed."
+            );
     }
 
     private Catalog AddMismatch(Catalog catalog) =>
@@ -40,7 +61,8 @@ internal sealed class SnapshotComparer(MachineCopy copy, CopyRoster roster)
             : catalog;
 
     private string Describe(string mismatch) =>
-        $"has copies that differ, and its log is not trimmed. {mismatch} A command is not deterministic, a query has changed the state, or "
+        $"has copies that differ, and its log is not trimmed. {mismatch} A command is not deterministic, a query has changed the state, "
+        + "the hosts sort strings differently (use StringComparer.Ordinal), or "
         + $"a rule has changed without a test of the context's Version. Correct that, and run `quorate state-machine repair {copy.Store.Arguments} --keep COPY`.";
 
     /// <summary>A snapshot of an older class has other fields, so it is encoded again before it counts as different.</summary>
@@ -48,8 +70,10 @@ internal sealed class SnapshotComparer(MachineCopy copy, CopyRoster roster)
     {
         if (state.Passed.FirstOrDefault(one => one.Id == stored.Id) is not { } own || own.Hash == stored.Hash)
             return false;
+        if (stored.Version == copy.Class.Version)
+            return true;
         if (await copy.Store.ReadAsync(stored, token).ConfigureAwait(false) is not { } snapshot)
-            return stored.Version == copy.Class.Version;
+            return false;
         try
         {
             return Checkpoint.HashOf(copy.Class.State.Encode(copy.Class.State.Decode(snapshot.Bytes.Span))) != own.Hash;

@@ -103,6 +103,31 @@ public class CommandTests : MachineTest
         await Assert.ThrowsAsync<QuorateClusterReplacedException>(() => log.GetLastPositionAsync(watched));
     }
 
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_command_that_does_not_return_fails_local_queries_instead_of_blocking_them()
+    {
+        var bank = await OpenAsync<Hanging>();
+        var sent = bank.ExecuteAsync(new Deposit("ada", 1));
+        await Hanging.Entered.WaitAsync();
+        await Assert.ThrowsAsync<QuorateUnavailableException>(() => Task.Run(() => bank.QueryLocal(b => b.Balances.Count)));
+        await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => sent);
+        Hanging.Released.Set();
+    }
+
+    private sealed class Hanging : Bank
+    {
+        public static SemaphoreSlim Entered { get; } = new(0);
+
+        public static ManualResetEventSlim Released { get; } = new();
+
+        public override long Apply(Deposit deposit, StateMachineContext context)
+        {
+            Entered.Release();
+            Released.Wait(TimeSpan.FromMinutes(1));
+            return 0;
+        }
+    }
+
     private sealed class Starving : Bank
     {
         private static int s_calls;

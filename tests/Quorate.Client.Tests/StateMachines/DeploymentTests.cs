@@ -75,6 +75,67 @@ public class DeploymentTests : MachineTest
         Assert.Empty((await OpenAsync<WithField>()).QueryLocal(b => b.Fees));
     }
 
+    [Fact]
+    public async Task A_new_enum_value_or_a_field_that_only_another_command_had_is_refused_while_an_old_copy_is_open()
+    {
+        var (old, next) = (await OpenAsync<OldCards>(), await OpenAsync<NewCards>());
+        await Assert.ThrowsAsync<QuorateUnavailableException>(() => next.ExecuteAsync(new NewCards.Issue([NewCards.Tier.Gold], 0)));
+        await Assert.ThrowsAsync<QuorateUnavailableException>(() => next.ExecuteAsync(new NewCards.Issue([], 1)));
+        await next.ExecuteAsync(new NewCards.Issue([NewCards.Tier.Basic], 0));
+        Assert.Equal(1, await old.QueryAsync(b => b.Balances["cards"]));
+    }
+
+    [Fact]
+    public async Task Commands_that_another_build_left_without_a_snapshot_cause_a_warning()
+    {
+        var type = new MachineClass(typeof(Bank));
+        await Log.AppendAsync(new MachineRecord(Guid.NewGuid(), 1, null, ~type.Build) { Commands = { type.Encode(new Draw()) } }.ToBytes());
+        await OpenAsync<Bank>();
+        await Wait.UntilAsync(() => Logged.Contains("has repeated records 1 to 1"));
+    }
+
+    [Fact]
+    public async Task An_outage_does_not_raise_the_version_before_the_old_copies_have_reconnected()
+    {
+        await using var cluster = await QuorateInMemoryCluster.StartAsync();
+        var old = await cluster.Connect(4, o => o.SessionTimeout = TimeSpan.FromSeconds(4)).OpenStateMachineAsync<Bank>("bank");
+        var next = await cluster.Connect(5, o => o.SessionTimeout = TimeSpan.FromSeconds(4)).OpenStateMachineAsync<WithFee>("bank");
+        var observer = cluster.Connect(1);
+        cluster.Isolate(4, 5);
+        await Wait.UntilAsync(async () => await observer.GetStateMachineInfoAsync("bank") is { Copies: [] });
+        cluster.Isolate(4);
+        await Wait.UntilAsync(async () => await observer.GetStateMachineInfoAsync("bank") is { Copies: [_] });
+        await next.CheckpointAsync();
+        cluster.Heal();
+        await Wait.UntilAsync(async () => await observer.GetStateMachineInfoAsync("bank") is { Copies: [_, _] });
+        Assert.Equal(10, await old.ExecuteAsync(new Deposit("ada", 10)));
+    }
+
+    private sealed class OldCards : Bank
+    {
+        public enum Tier
+        {
+            Basic,
+        }
+
+        public void Apply(Issue issue) => Balances["cards"] = issue.Tiers.Length;
+
+        public sealed record Issue(Tier[] Tiers) : IStateMachineCommand;
+    }
+
+    private sealed class NewCards : Bank
+    {
+        public enum Tier
+        {
+            Basic,
+            Gold,
+        }
+
+        public void Apply(Issue issue) => Balances["cards"] = issue.Tiers.Length + issue.Amount;
+
+        public sealed record Issue(Tier[] Tiers, long Amount) : IStateMachineCommand;
+    }
+
     private class WithField : Bank
     {
         public List<long> Fees { get; } = [];

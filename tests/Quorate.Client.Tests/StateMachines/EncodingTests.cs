@@ -94,7 +94,27 @@ public class EncodingTests
         Assert.Contains("no field \"b\"", Assert.Throws<JsonException>(() => CodecOf(typeof(Renamed)).Decode("""{"b":2}"""u8)).Message);
     }
 
+    [Fact]
+    public void A_new_field_has_its_initial_value_in_a_type_without_a_parameterless_constructor()
+    {
+        var account = (Account)CodecOf(typeof(Account)).Decode("""{"name":"ada"}"""u8)!;
+        Assert.Equal(("ada", 500, "ADA"), (account.Name, account.Limit, Assert.Single(account.Aliases)));
+        Assert.Contains("parameterless", Assert.Throws<JsonException>(() => CodecOf(typeof(Account)).Decode("{}"u8)).Message);
+    }
+
+    [Fact]
+    public void A_renamed_field_whose_value_is_zero_does_not_return_to_its_initial_value() =>
+        Assert.Contains(
+            "no field \"credit\"",
+            Assert.Throws<JsonException>(() => CodecOf(typeof(Account)).Decode("""{"aliases":[],"credit":0,"name":"ada"}"""u8)).Message
+        );
+
+    [Theory, InlineData("null"), InlineData("{\"$a\":\n[1]}")]
+    public void A_json_element_keeps_its_value(string json) =>
+        Assert.Equal(json, Copy(JsonSerializer.Deserialize<JsonElement>(json)).GetRawText());
+
     [Theory]
+    [InlineData(typeof(Dispatching), "Add a method Apply(Close)")]
     [InlineData(typeof(Holding<ConcurrentDictionary<string, int>>), "field \"value\"")]
     [InlineData(typeof(Holding<List<object>>), "System.Object")]
     [InlineData(typeof(Holding<Action>), "WaitUntilAsync")]
@@ -121,6 +141,20 @@ public class EncodingTests
     private sealed record Circle(double Radius) : Shape;
 
     private sealed record Renamed([property: JsonPropertyName("old")] int New);
+
+    private sealed record Account(string Name, int Limit = 500)
+    {
+        public List<string> Aliases { get; } = [Name.ToUpperInvariant()];
+    }
+
+    private sealed class Dispatching
+    {
+        private readonly HashSet<string> _accounts = [];
+
+        public bool Apply(IStateMachineCommand command) => command is Close close && IsValid(close) && _accounts.Remove(close.Account);
+
+        private bool IsValid(Close close) => _accounts.Contains(close.Account);
+    }
 
     private sealed class Status
     {

@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Quorate.Client.Tests.StateMachines;
 
 [Trait("Tier", "Slow")]
@@ -88,6 +90,15 @@ public class SnapshotTests : MachineTest
         Assert.Equal(await early.QueryAsync(b => b.Balances.First()), await late.QueryAsync(b => b.Balances.First()));
     }
 
+    [Fact]
+    public async Task Copies_that_sort_the_same_items_differently_are_reported()
+    {
+        var (a, b) = (await OpenAsync<Sorting<Ascending>>(), await OpenAsync<Sorting<Descending>>());
+        await b.ExecuteAsync(new Draw());
+        await a.DisposeAsync();
+        await Wait.UntilAsync(async () => (await InfoAsync()).Mismatch is not null);
+    }
+
     private async Task StoreThreeAsync()
     {
         await using var bank = await OpenAsync<Bank>();
@@ -96,6 +107,25 @@ public class SnapshotTests : MachineTest
             await bank.ExecuteAsync(new Deposit("ada", 1));
             await bank.CheckpointAsync();
         }
+    }
+
+    private sealed record Ascending : IComparable
+    {
+        public int Rank { get; init; }
+
+        public int CompareTo(object? other) => Rank - ((Ascending)other!).Rank;
+    }
+
+    private sealed record Descending : IComparable
+    {
+        public int Rank { get; init; }
+
+        public int CompareTo(object? other) => ((Descending)other!).Rank - Rank;
+    }
+
+    private sealed class Sorting<T> : Bank
+    {
+        public SortedSet<T> Items { get; } = JsonSerializer.Deserialize<SortedSet<T>>("""[{"Rank":1},{"Rank":2}]""")!;
     }
 
     private sealed class Gambling : Bank

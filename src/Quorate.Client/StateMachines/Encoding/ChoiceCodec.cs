@@ -12,12 +12,14 @@ internal sealed class ChoiceCodec : Codec
     public ChoiceCodec(Type type, Codec? usual)
         : base(type) => (_usual, HasIdentity) = (usual, false);
 
-    public string Add(Codec choice)
+    public override IEnumerable<(string, Codec?)> Members =>
+        [.. _byTag.Select(static one => (one.Key, one.Value)), .. _usual?.Members ?? []];
+
+    public void Add(Codec choice)
     {
         string tag = _tags[choice.Type] = choice.Type.IsArray ? "$Array" : "$" + choice.Type.Name.Split('`')[0];
-        return _byTag.TryAdd(tag, choice)
-            ? tag
-            : throw new NotSupportedException($"{choice.Type} and {_byTag[tag].Type} have the same name. Rename one of them.");
+        if (!_byTag.TryAdd(tag, choice))
+            throw new NotSupportedException($"{choice.Type} and {_byTag[tag].Type} have the same name. Rename one of them.");
     }
 
     public override void Write(GraphWriter graph, object value)

@@ -22,6 +22,9 @@ internal abstract class Codec(Type type)
     /// <summary>Gets whether a second reference to a value is written as the offset of the first.</summary>
     public bool HasIdentity { get; protected init; } = !type.IsValueType;
 
+    /// <summary>Gets the fields and type tags that a value can have, and its named values, which have no codec.</summary>
+    public virtual IEnumerable<(string Name, Codec? Codec)> Members => [];
+
     public static Utf8JsonReader Read(ReadOnlySpan<byte> bytes) => new(bytes, new JsonReaderOptions { MaxDepth = MaxDepth });
 
     /// <summary>Determines whether the current value can be dropped by a class that does not have its field.</summary>

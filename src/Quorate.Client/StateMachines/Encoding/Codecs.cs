@@ -28,9 +28,6 @@ internal sealed class Codecs(Assembly home, bool acceptsViews)
 
     private readonly Dictionary<Type, Codec> _created = [];
 
-    /// <summary>Gets the names of all fields and the tags of all types.</summary>
-    public SortedSet<string> Names { get; } = new(StringComparer.Ordinal);
-
     public Codec Get(Type type, string place)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
@@ -44,7 +41,7 @@ internal sealed class Codecs(Assembly home, bool acceptsViews)
     public ChoiceCodec AddChoices(ChoiceCodec codec, IEnumerable<Type> types, string place)
     {
         foreach (var type in types)
-            Names.Add(codec.Add(Get(type, place)));
+            codec.Add(Get(type, place));
         return codec;
     }
 

@@ -33,7 +33,7 @@ internal static class ScalarCodecs
         new Converted<TimeSpan>(TimeSpanConverter),
         new Converted<Uri?>(UriConverter),
         new Converted<Version?>(VersionConverter),
-        new Converted<JsonElement>(JsonElementConverter),
+        new Text(typeof(JsonElement), static text => ParseJson(text)),
         new Text(typeof(string), static text => text),
         new Text(typeof(char), static text => char.Parse(text)),
         new Text(typeof(double), static text => double.Parse(text, InvariantCulture)),
@@ -51,8 +51,15 @@ internal static class ScalarCodecs
         {
             DateTime { Kind: DateTimeKind.Local } time => Format(new DateTime(time.Ticks)) + "L",
             DateTime time => time.ToString("O", InvariantCulture),
+            JsonElement json => json.GetRawText(),
             _ => Convert.ToString(value, InvariantCulture)!,
         };
+
+    private static JsonElement ParseJson(string text)
+    {
+        using var document = JsonDocument.Parse(text, new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip });
+        return document.RootElement.Clone();
+    }
 
     private static DateTime ParseTime(string text) =>
         text is [.. var local, 'L']
@@ -75,6 +82,9 @@ internal static class ScalarCodecs
     /// <summary>A string with half of a surrogate pair is written as bytes, because JSON would replace that character.</summary>
     private sealed class Text(Type type, Func<string, object> parse) : Scalar(type)
     {
+        public override IEnumerable<(string, Codec?)> Members =>
+            Type.IsEnum ? Enum.GetNames(Type).Select(static name => (name, (Codec?)null)) : [];
+
         public override void Write(GraphWriter graph, object value)
         {
             string text = value as string ?? Format(value);
