@@ -64,6 +64,8 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
                 or ThreadInterruptedException
                 or FileLoadException
                 or TypeLoadException
+                or MissingMemberException
+        || (failure is FileNotFoundException { FileName: { } assembly } && assembly.Contains("PublicKeyToken=", StringComparison.Ordinal))
         || (
             failure is AggregateException several
                 ? several.InnerExceptions.Any(IsShortage)

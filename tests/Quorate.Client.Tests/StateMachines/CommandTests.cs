@@ -1,3 +1,4 @@
+using System.Reflection;
 using Quorate.Client.StateMachines;
 
 namespace Quorate.Client.Tests.StateMachines;
@@ -41,6 +42,14 @@ public class CommandTests : MachineTest
         var bank = await OpenAsync<Starving>();
         Assert.Equal(5, await bank.ExecuteAsync(new Deposit("ada", 5)));
         await Wait.UntilAsync(() => Logged.Contains("lacked a resource"));
+    }
+
+    [Fact]
+    public void A_missing_assembly_or_method_is_not_an_outcome()
+    {
+        Assert.True(MachineState.IsShortage(Assert.Throws<FileNotFoundException>(() => Assembly.Load("Absent"))));
+        Assert.True(MachineState.IsShortage(new MissingMethodException()));
+        Assert.False(MachineState.IsShortage(new FileNotFoundException("The machine has no such file.", "a.txt")));
     }
 
     [Fact]
