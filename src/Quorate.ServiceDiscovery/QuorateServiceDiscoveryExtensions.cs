@@ -31,9 +31,7 @@ public static class QuorateServiceDiscoveryExtensions
         name = name.ToLowerInvariant();
         services
             .AddOptions<QuorateServiceRegistrationOptions>(name)
-            .Configure<IConfiguration>(
-                (o, settings) => o.Address ??= settings[$"ServiceRegistration:{name}:Address"] ?? settings["ServiceRegistration:Address"]
-            )
+            .Configure<IConfiguration>((o, settings) => new RegistrySettings(settings, name).ApplyToInstance(o))
             .Configure(configure ?? (static _ => { }))
             .Validate(
                 static o =>
@@ -72,6 +70,7 @@ public static class QuorateServiceDiscoveryExtensions
         ArgumentNullException.ThrowIfNull(services);
         services
             .AddOptions<QuorateServiceEndpointProviderOptions>()
+            .Configure<IConfiguration>(static (o, settings) => new RegistrySettings(settings, null).ApplyToRegistry(o))
             .Configure(configure ?? (static _ => { }))
             .Validate(static o => o.GracePeriod > TimeSpan.Zero, "The GracePeriod of service discovery must be positive.");
         services.AddHttpClient().AddServiceDiscovery(); // providers are asked in the order of their registration

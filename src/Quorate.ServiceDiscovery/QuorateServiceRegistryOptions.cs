@@ -8,6 +8,7 @@ namespace Quorate.ServiceDiscovery;
 public abstract class QuorateServiceRegistryOptions
 {
     /// <summary>Gets or sets a name that separates environments in one cluster, such as "staging". The default is "default".</summary>
+    /// <remarks>The configuration key <c>ServiceRegistration:Scope</c> sets it for the application's registrations and lookups.</remarks>
     public string Scope { get; set; } = "default";
 
     /// <summary>Gets or sets the partition group that stores the registry. The default is "default".</summary>
@@ -59,6 +60,12 @@ public sealed class QuorateServiceEndpointProviderOptions : QuorateServiceRegist
     /// period starts again after an outage. The default is one minute.
     /// </summary>
     public TimeSpan GracePeriod { get; set; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// Gets or sets whether the caller opens a TCP connection to each endpoint in use every second, to detect crashed and frozen instances.
+    /// The default is true. Otherwise, YARP uses such an instance until its session expires.
+    /// </summary>
+    public bool ProbeContinuously { get; set; } = true;
 
     /// <summary>
     /// Gets or sets which endpoints receive the service's name as the Host header, and need a certificate for that name. By default, these

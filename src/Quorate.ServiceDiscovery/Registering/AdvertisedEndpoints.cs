@@ -13,16 +13,18 @@ internal sealed class AdvertisedEndpoints
     private readonly QuorateClient _client;
     private readonly IServer? _server;
     private readonly IConfiguration _kestrel;
+    private readonly DiscoveryLog _log;
     private readonly string? _host;
     private readonly EndpointRecord[] _given = [];
 
     public AdvertisedEndpoints(string service, QuorateServiceRegistrationOptions options, IServiceProvider services)
     {
         _client = options.ClientIn(services);
+        _log = new(services);
         _server = services.GetService<IServer>();
         _kestrel = services.GetRequiredService<IConfiguration>().GetSection("Kestrel:Endpoints");
         string[] parts = (options.Address ?? "").Split([';', ','], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        if (parts is [var host] && Uri.CheckHostName(host) != UriHostNameType.Unknown && !IsWildcard(host))
+        if (parts is [var host] && IsHost(host))
             _host = host;
         else
             _given = Array.ConvertAll(parts, part => Parse(service, part));
@@ -34,6 +36,9 @@ internal sealed class AdvertisedEndpoints
 
     public bool IsEmpty => _given.Length == 0 && Bound.Count == 0;
 
+    /// <summary>Gets whether the addresses are the server's own. A configured URL or host name may lead to several instances.</summary>
+    public bool AreExclusive => _given.Length == 0 && Uri.CheckHostName(_host) != UriHostNameType.Dns;
+
     private ICollection<string> Bound => _server?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
 
     public async Task<EndpointRecord[]> FindAsync(CancellationToken cancellationToken)
@@ -43,6 +48,8 @@ internal sealed class AdvertisedEndpoints
         var found = new List<EndpointRecord>();
         foreach (var bound in Bound.Select(BindingAddress.Parse).Where(static one => !one.IsUnixPipe && !one.IsNamedPipe))
         {
+            if (_host is not null && IsLoopback(bound.Host) && !IsLoopback(_host))
+                _log.Warn($"Callers may not reach {_host}:{bound.Port}, because the server listens on {bound}. Listen on 0.0.0.0 instead.");
             string host = _host ?? bound.Host;
             if (IsWildcard(host))
                 host = await MachineAddress.FindAsync(_client, isIPv4Only: host == "0.0.0.0", cancellationToken).ConfigureAwait(false);
@@ -53,8 +60,15 @@ internal sealed class AdvertisedEndpoints
             : throw new QuorateConfigurationException("The server listens on no TCP port. Set ServiceRegistration:Address to its URL.");
     }
 
+    /// <summary>Refuses a port number, which the framework would read as an IPv4 address.</summary>
+    private static bool IsHost(string text) =>
+        Uri.CheckHostName(text) != UriHostNameType.Unknown && !IsWildcard(text) && !text.All(char.IsAsciiDigit);
+
     private static bool IsWildcard(string host) =>
         host is "*" or "+" || (IPAddress.TryParse(host, out var ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)));
+
+    private static bool IsLoopback(string host) =>
+        host == "localhost" || (IPAddress.TryParse(host, out var ip) && IPAddress.IsLoopback(ip));
 
     private static EndpointRecord Parse(string service, string text)
     {

@@ -12,6 +12,9 @@ internal sealed class InstanceRegistration(
 {
     private static readonly TimeSpan s_withdrawalTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>The pause between checks until they first pass. A deployment stops the predecessor as soon as it sees them pass.</summary>
+    private static readonly TimeSpan s_warmUpPeriod = TimeSpan.FromSeconds(1);
+
     private readonly QuorateMap<string, byte[]> _map = options.MapIn(services);
     private readonly AdvertisedEndpoints _endpoints = new(name, options, services);
     private readonly ApplicationHealth _health = new(options, services);
@@ -19,6 +22,7 @@ internal sealed class InstanceRegistration(
     private readonly string _key = $"{name}/{instance}";
     private ServiceRecord _record = new(name, instance, Environment.MachineName, ServiceRecord.Unhealthy, []);
     private QuorateRegistration<byte[]>? _entry;
+    private bool _hasBeenReady;
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -27,6 +31,8 @@ internal sealed class InstanceRegistration(
             _log.NotListening(name); // as in a WebApplicationFactory
             return;
         }
+        if (_endpoints.AreExclusive)
+            _record = _record with { BoundAt = DateTimeOffset.UtcNow };
         await RetryLoop
             .RunAsync(RefreshAsync, failure => _log.Warn($"Cannot register the service {name}: {failure.Message}", failure), stopping)
             .ConfigureAwait(false);
@@ -51,7 +57,9 @@ internal sealed class InstanceRegistration(
         _record = _record with { State = problem is null ? ServiceRecord.Ready : ServiceRecord.Unhealthy };
         if (_entry is null || !stored.AsSpan().SequenceEqual(_record.ToBytes()))
             await StoreAsync(stopping).ConfigureAwait(false);
-        await Task.Delay(options.HealthCheckPeriod, stopping).ConfigureAwait(false);
+        _hasBeenReady |= problem is null;
+        var pause = _hasBeenReady || options.HealthCheckPeriod < s_warmUpPeriod ? options.HealthCheckPeriod : s_warmUpPeriod;
+        await Task.Delay(pause, stopping).ConfigureAwait(false);
     }
 
     private async Task StoreAsync(CancellationToken cancellationToken)
@@ -77,7 +85,8 @@ internal sealed class InstanceRegistration(
         using var limit = new TimeLimit(s_withdrawalTimeout, CancellationToken.None);
         try
         {
-            _record = _record with { State = ServiceRecord.Stopping };
+            if (_record.State == ServiceRecord.Ready) // callers fall back on a stopping instance, but not on an unhealthy one
+                _record = _record with { State = ServiceRecord.Stopping };
             await StoreAsync(limit.Token).ConfigureAwait(false);
             await Task.Delay(options.DrainDelay).ConfigureAwait(false);
         }

@@ -26,7 +26,7 @@ internal sealed class EndpointProviderFactory(
     {
         await services.GetRequiredService<RegistryWatcher>().FirstRead.WaitAsync(cancellationToken).ConfigureAwait(false);
         builder.AddChangeToken(directory.ChangeToken); // also without endpoints, because the service may register later
-        var instances = directory.ReadyInstancesOf(provider.HostName);
+        var instances = directory.UsableInstancesOf(provider.HostName);
         var addresses = EndpointChoice.Select(instances, provider.Query, discovery.Value);
         if (addresses.Length == 0 && instances is [var first, ..])
             _log.Warn(
@@ -34,6 +34,8 @@ internal sealed class EndpointProviderFactory(
                     + $"{string.Join(", ", first.Endpoints.AsEnumerable())}. "
                     + "Check the scheme and the endpoint name. A loopback address is used only on its own machine."
             );
+        if (options.Value.ProbeContinuously)
+            directory.Monitor(addresses);
         foreach (var address in directory.PreferReachable(addresses))
         {
             var endpoint = ServiceEndpoint.Create(new UriEndPoint(address));

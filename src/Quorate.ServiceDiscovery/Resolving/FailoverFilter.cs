@@ -105,7 +105,7 @@ internal sealed class FailoverFilter(ServiceDirectory directory, IOptions<Servic
                     throw;
                 request.Options.Set(s_attempts, attempts with { Failed = [.. attempts.Failed, address] });
                 if (failure is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError })
-                    directory.SetReachable(address, false); // more failures before the probe could open the client's circuit breaker
+                    directory.Report(address, ProbeResult.Unreachable); // more failures before the probe could open a circuit breaker
                 throw;
             }
         }
@@ -114,7 +114,7 @@ internal sealed class FailoverFilter(ServiceDirectory directory, IOptions<Servic
         {
             if (!ServiceEndpointQuery.TryParse(attempts.Service.GetLeftPart(UriPartial.Authority), out var query))
                 return null;
-            var all = EndpointChoice.Select(directory.ReadyInstancesOf(query.ServiceName), query, options);
+            var all = EndpointChoice.Select(directory.UsableInstancesOf(query.ServiceName), query, options);
             var others = directory.PreferReachable([.. all.Except(attempts.Failed)]);
             return others.Length > 0 ? others[Random.Shared.Next(others.Length)] : null;
         }

@@ -80,9 +80,7 @@ internal sealed class RegistryWatcher : IHostedService, IDisposable
         await Task.Delay(s_period, disposed).ConfigureAwait(false);
         var probes = _directory
             .TakeAddressesToProbe()
-            .Select(async address =>
-                _directory.SetReachable(address, await EndpointProbe.RespondsAsync(address, disposed).ConfigureAwait(false))
-            );
+            .Select(async address => _directory.Report(address, await EndpointProbe.RunAsync(address, disposed).ConfigureAwait(false)));
         await Task.WhenAll(probes).ConfigureAwait(false);
     }
 

@@ -14,9 +14,16 @@ internal sealed class ServiceDirectory
     /// <summary>The keys that disappeared without a withdrawal, each with the start of its grace period.</summary>
     private readonly Dictionary<string, long> _missing = [];
 
+    /// <summary>The keys whose port was seen closed. They get no grace period, because any program may have opened it since.</summary>
+    private readonly HashSet<string> _exited = [];
+
+    private readonly HashSet<Uri> _monitored = [];
     private readonly HashSet<Uri> _suspected = [];
     private readonly HashSet<Uri> _unreachable = [];
     private volatile CancellationTokenSource _changed = new();
+
+    /// <summary>The entries that are in the registry, by address. It is built when it is needed.</summary>
+    private ILookup<Uri, ServiceRecord>? _owners;
 
     /// <summary>Gets a token for the next change. Get it before reading the directory.</summary>
     public IChangeToken ChangeToken => new CancellationChangeToken(_changed.Token);
@@ -30,15 +37,17 @@ internal sealed class ServiceDirectory
         }
     }
 
-    public ServiceRecord[] ReadyInstancesOf(string service)
+    /// <summary>Returns the ready instances, or otherwise the stopping ones, which still serve while a successor registers.</summary>
+    public ServiceRecord[] UsableInstancesOf(string service)
     {
         lock (_gate)
-            return
-            [
-                .. _records.Values.Where(one =>
-                    one.State == ServiceRecord.Ready && one.Service.Equals(service, StringComparison.OrdinalIgnoreCase)
-                ),
-            ];
+        {
+            var byState = _records
+                .Values.Where(one => one.Service.Equals(service, StringComparison.OrdinalIgnoreCase))
+                .Where(one => !RivalsOf(one).Any(rival => rival.BoundAt > one.BoundAt)) // it has crashed, but its session remains
+                .ToLookup(static one => one.State);
+            return [.. byState[byState.Contains(ServiceRecord.Ready) ? ServiceRecord.Ready : ServiceRecord.Stopping]];
+        }
     }
 
     /// <summary>Leaves out the addresses that do not respond, unless none does.</summary>
@@ -53,10 +62,12 @@ internal sealed class ServiceDirectory
     {
         lock (_gate)
         {
+            _owners = null;
+            if (isComplete)
+                _exited.Clear(); // an instance that was restarted during an outage has not yet been able to register
             foreach (string key in isComplete ? [.. entries.Keys.Union(_records.Keys)] : entries.Keys.ToArray())
                 Apply(key, entries.GetValueOrDefault(key));
-            if (_missing.Count > 0)
-                RemoveReplaced();
+            RemoveEnded();
             Notify();
         }
     }
@@ -86,23 +97,44 @@ internal sealed class ServiceDirectory
         }
     }
 
+    /// <summary>Requests probes of addresses for as long as they are in the registry. YARP does not report its failures.</summary>
+    public void Monitor(Uri[] addresses)
+    {
+        lock (_gate)
+            _monitored.UnionWith(addresses);
+    }
+
     public Uri[] TakeAddressesToProbe()
     {
         lock (_gate)
         {
-            _unreachable.IntersectWith(_records.Values.SelectMany(AddressesOf));
-            Uri[] addresses = [.. _missing.Keys.SelectMany(key => AddressesOf(_records[key])).Union(_suspected).Union(_unreachable)];
+            var known = _records.Values.SelectMany(AddressesOf).ToHashSet();
+            _unreachable.IntersectWith(known);
+            _monitored.IntersectWith(known);
+            var missing = _missing.Keys.SelectMany(key => AddressesOf(_records[key]));
+            Uri[] addresses = [.. missing.Union(_suspected).Union(_unreachable).Union(_monitored)];
             _suspected.Clear();
             return addresses;
         }
     }
 
-    public void SetReachable(Uri address, bool isReachable)
+    public void Report(Uri address, ProbeResult result)
     {
         lock (_gate)
-            if (isReachable ? _unreachable.Remove(address) : _unreachable.Add(address))
+        {
+            if (result == ProbeResult.Responds ? _unreachable.Remove(address) : _unreachable.Add(address))
                 Notify();
+            if (result != ProbeResult.Refused)
+                return;
+            _exited.UnionWith(_records.Where(one => HasExited(one.Value, address)).Select(static one => one.Key));
+            RemoveEnded();
+        }
     }
+
+    /// <summary>Ignores a refusal while another address in use responds, because a firewall may close only one port.</summary>
+    private bool HasExited(ServiceRecord record, Uri refused) =>
+        AddressesOf(record).Contains(refused)
+        && (_monitored.Contains(refused) ? AddressesOf(record).Where(_monitored.Contains) : AddressesOf(record)).All(_unreachable.Contains);
 
     private static IEnumerable<Uri> AddressesOf(ServiceRecord record) => EndpointChoice.VisibleIn(record).Select(static one => one.Url);
 
@@ -112,23 +144,25 @@ internal sealed class ServiceDirectory
         {
             _records[key] = record;
             _missing.Remove(key);
+            _exited.Remove(key);
         }
         else if (_records.GetValueOrDefault(key)?.State == ServiceRecord.Ready)
             _missing[key] = Stopwatch.GetTimestamp();
         else
-            _records.Remove(key);
+            Remove([key]);
     }
 
-    /// <summary>Removes missing entries whose address another application has registered, because it would answer their probes.</summary>
-    private void RemoveReplaced()
+    /// <summary>Removes the missing entries of processes that have ended, because another program could answer their probes.</summary>
+    private void RemoveEnded() => Remove(_missing.Keys.Where(key => _exited.Contains(key) || RivalsOf(_records[key]).Any()));
+
+    /// <summary>Returns the entries of other applications that have one of the same addresses.</summary>
+    private IEnumerable<ServiceRecord> RivalsOf(ServiceRecord record)
     {
-        var owners = _records
+        var owners = _owners ??= _records
             .Where(one => !_missing.ContainsKey(one.Key))
-            .SelectMany(static one => AddressesOf(one.Value), static (one, url) => (Url: url, one.Value.Instance))
-            .ToLookup(static one => one.Url, static one => one.Instance);
-        Remove(
-            _missing.Keys.Where(key => AddressesOf(_records[key]).SelectMany(url => owners[url]).Any(id => id != _records[key].Instance))
-        );
+            .SelectMany(static one => AddressesOf(one.Value), static (one, url) => (Url: url, Record: one.Value))
+            .ToLookup(static one => one.Url, static one => one.Record);
+        return AddressesOf(record).SelectMany(url => owners[url]).Where(other => other.Instance != record.Instance);
     }
 
     private void Remove(IEnumerable<string> keys)
@@ -137,6 +171,7 @@ internal sealed class ServiceDirectory
         {
             _records.Remove(key);
             _missing.Remove(key);
+            _exited.Remove(key);
             Notify();
         }
     }

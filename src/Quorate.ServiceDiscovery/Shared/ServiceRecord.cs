@@ -5,7 +5,7 @@ namespace Quorate.ServiceDiscovery;
 
 /// <summary>The stored entry of one instance of a service. The command and the console read it too.</summary>
 /// <param name="Instance">The random id of the running application.</param>
-/// <param name="State">A string, so that later releases can add states. Only <see cref="Ready"/> receives requests.</param>
+/// <param name="State">A string, so that later releases can add states. An unknown state receives no requests.</param>
 internal sealed record ServiceRecord(string Service, string Instance, string Machine, string State, EndpointRecord[] Endpoints)
 {
     /// <summary>The name of a registry's map is this prefix and the scope.</summary>
@@ -14,6 +14,9 @@ internal sealed record ServiceRecord(string Service, string Instance, string Mac
     public const string Ready = "ready";
     public const string Unhealthy = "unhealthy";
     public const string Stopping = "stopping";
+
+    /// <summary>Gets when the instance began to listen, or null if other instances may share its addresses, as behind a proxy.</summary>
+    public DateTimeOffset? BoundAt { get; init; }
 
     /// <summary>Returns null if the value is malformed.</summary>
     public static ServiceRecord? TryRead(byte[] value)

@@ -58,6 +58,7 @@ public sealed class RegistrationTests : IAsyncLifetime, IAsyncDisposable
         InlineData("0.0.0.0"),
         InlineData("http://[::]:80"),
         InlineData("node:80"),
+        InlineData("8080"),
         InlineData("http://node:0"),
         InlineData("http://node/a")
     ]
@@ -67,6 +68,13 @@ public sealed class RegistrationTests : IAsyncLifetime, IAsyncDisposable
             _hosts.StartOrdersAsync("ServiceRegistration:Address=" + address)
         );
         Assert.Contains(address, failure.Message);
+    }
+
+    [Fact]
+    public async Task A_configured_host_for_a_server_on_loopback_is_reported()
+    {
+        await _hosts.StartOrdersAsync("ServiceRegistration:Address=192.0.2.1");
+        await Wait.UntilAsync(() => _hosts.Log.Contains("Callers may not reach 192.0.2.1"));
     }
 
     [Fact]
@@ -103,6 +111,32 @@ public sealed class RegistrationTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_instance_that_has_warmed_up_does_not_wait_for_the_period_of_the_checks()
+    {
+        int runs = 0;
+        var orders = await _hosts.StartAsync(s =>
+            s.AddQuorateServiceRegistration("orders", static o => o.HealthCheckPeriod = TimeSpan.FromDays(1))
+                .AddHealthChecks()
+                .AddCheck("warm", () => runs++ == 0 ? HealthCheckResult.Unhealthy() : HealthCheckResult.Healthy())
+        );
+
+        await (await _hosts.StartCallerAsync()).ExpectAsync(orders.Urls);
+    }
+
+    [Fact]
+    public async Task A_configured_scope_applies_to_instances_and_callers()
+    {
+        var staging = await _hosts.StartOrdersAsync("ServiceRegistration:Scope=staging", "ServiceRegistration:DrainDelay=00:00:00.1");
+
+        await (await _hosts.StartCallerAsync("ServiceRegistration:Scope=staging")).ExpectAsync(staging.Urls);
+        Assert.Empty(await (await _hosts.StartCallerAsync()).ListAsync());
+    }
+
+    [Fact]
+    public Task A_duration_without_a_unit_fails_the_start() =>
+        Assert.ThrowsAsync<QuorateConfigurationException>(() => _hosts.StartOrdersAsync("ServiceRegistration:orders:DrainDelay=1"));
+
+    [Fact]
     public async Task A_check_of_Quorate_does_not_count_under_any_name()
     {
         await using var unreachable = QuorateClient.Create($"127.0.0.1:{Ports.Free()}");
@@ -130,7 +164,7 @@ public sealed class RegistrationTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_stopping_instance_still_serves_after_callers_have_dropped_it()
+    public async Task A_stopping_instance_is_used_until_another_is_ready_and_still_serves_afterward()
     {
         var orders = await _hosts.StartAsync(static s =>
             s.AddQuorateServiceRegistration("orders", static o => o.DrainDelay = TimeSpan.FromDays(1))
@@ -140,7 +174,10 @@ public sealed class RegistrationTests : IAsyncLifetime, IAsyncDisposable
 
         using var shutdownTimeout = new CancellationTokenSource();
         var stopping = orders.StopAsync(shutdownTimeout.Token);
-        await caller.ExpectAsync([]);
+        var map = _client.GetMap<string, byte[]>(ServiceHosts.Registry);
+        await Wait.UntilAsync(async () => await map.ReadAllAsync().AnyAsync(static one => one.Value.AsSpan().IndexOf("stopping"u8) >= 0));
+        Assert.Equal(orders.Urls, await (await _hosts.StartCallerAsync()).ListAsync());
+        await caller.ExpectAsync((await _hosts.StartOrdersAsync()).Urls);
         Assert.NotEmpty(await caller.Http().GetStringAsync(orders.Urls.Single()));
         await shutdownTimeout.CancelAsync();
         await stopping.WaitAsync(Wait.Timeout);

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.ServiceDiscovery;
 
@@ -123,6 +124,37 @@ public sealed class ResolutionTests : IAsyncLifetime, IAsyncDisposable
         await Map.RemoveAsync(urls[0]);
         await PutAsync("last", "http://127.0.0.1:1");
         await caller.ExpectAsync(["http://127.0.0.1:1"]);
+    }
+
+    [Fact]
+    public async Task A_closed_port_is_noticed_without_a_request_and_gets_no_grace_period_when_another_program_opens_it()
+    {
+        var caller = await _hosts.StartAsync(static s => s.AddQuorateServiceEndpointProvider(static o => o.ProbeContinuously = true));
+        string[] urls = [caller.Urls.Single(), $"http://127.0.0.1:{Ports.Free()}"];
+        await PutAsync("crashed", urls[1]);
+        await caller.ExpectAsync(urls[1..]);
+        await PutAsync("running", urls[0]);
+        await caller.ExpectAsync(urls[..1]);
+
+        await _hosts.StartAsync(static _ => { }, "urls=" + urls[1]);
+        await caller.ExpectAsync(urls);
+        await Map.RemoveManyAsync(["running", "crashed"]);
+        await caller.ExpectAsync(urls[..1]);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Another_service_on_the_same_port_replaces_an_entry_unless_the_address_may_be_shared(bool isConfigured)
+    {
+        string url = $"http://127.0.0.1:{Ports.Free()}";
+        string[] settings = ["urls=" + url, "ServiceRegistration:Address=" + (isConfigured ? url : "")];
+        var orders = await _hosts.StartOrdersAsync(settings);
+        var caller = await _hosts.StartCallerAsync();
+        await caller.ExpectAsync([url]);
+
+        await orders.Services.GetRequiredService<IServer>().StopAsync(default); // its session remains, as after a crash
+        await _hosts.StartAsync(static s => s.AddQuorateServiceRegistration("billing"), settings);
+        await caller.ExpectAsync([url], "http://billing");
+        Assert.Equal(isConfigured ? [url] : [], await (await _hosts.StartCallerAsync()).ListAsync());
     }
 
     [Fact]

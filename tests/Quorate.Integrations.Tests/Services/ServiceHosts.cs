@@ -29,7 +29,11 @@ internal sealed class ServiceHosts(string connectionString) : IAsyncDisposable
         builder.Services.ConfigureAll<QuorateServiceRegistrationOptions>(static o =>
             (o.HealthCheckPeriod, o.DrainDelay) = (TimeSpan.FromMilliseconds(100), TimeSpan.Zero)
         );
-        builder.Services.Configure<QuorateServiceEndpointProviderOptions>(static o => o.GracePeriod = TimeSpan.FromDays(1));
+        builder.Services.Configure<QuorateServiceEndpointProviderOptions>(static o =>
+        {
+            o.GracePeriod = TimeSpan.FromDays(1);
+            o.ProbeContinuously = false; // many tests register addresses without a server
+        });
         configure(builder.Services);
         var app = builder.Build();
         _apps.Add(app);
