@@ -4,7 +4,7 @@ namespace Quorate;
 
 /// <summary>Marks a type as the arguments of a one-off job, which an <see cref="IQuorateJob{TArguments}"/> runs.</summary>
 /// <remarks>
-/// The type's name, without its namespace, identifies the job. Before you rename the type, add <see cref="QuorateJobNameAttribute"/> with
+/// The type's name, with its namespace, identifies the job. Before you rename or move the type, add <see cref="QuorateJobNameAttribute"/> with
 /// the old name, or the jobs that are still waiting have no handler.
 /// </remarks>
 [SuppressMessage("Design", "CA1040", Justification = "The compiler checks it as a constraint.")]

@@ -12,11 +12,15 @@ internal sealed class JobFailures(JobInstance instance)
     private const double MarginMillis = 10_000;
     private const double MaxRetryMillis = 600_000;
 
+    /// <summary>Fewer failures of one-off jobs in a row are more likely caused by their arguments than by the instance.</summary>
+    private const int MinOneOffFailures = 3;
+
     /// <summary>The interval at which a waiting worker notices that the other instances have stopped.</summary>
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly QuorateMap<string, byte[]> _map = instance.Store.Failures.WithTimeout(JobStore.CallTimeout);
     private readonly ConcurrentDictionary<string, (long Number, long Until)> _own = new();
+    private readonly ConcurrentDictionary<string, long> _failuresInRow = new();
     private readonly ChangeSignal _changed = new();
     private volatile IReadOnlyDictionary<string, byte[]>? _all;
 
@@ -42,7 +46,8 @@ internal sealed class JobFailures(JobInstance instance)
     /// <summary>Publishes the outcome of an attempt. A failure that cannot be published has no effect, or all instances might wait.</summary>
     public async Task RecordAsync(JobDefinition job, int attempt, bool hasFailed, CancellationToken stopping)
     {
-        if (!instance.Number.IsCompleted)
+        long inRow = hasFailed ? _failuresInRow.AddOrUpdate(job.Name, 1, static (_, count) => count + 1) : _failuresInRow[job.Name] = 0;
+        if (!instance.Number.IsCompleted || (job.OneOff is not null && inRow is > 0 and < MinOneOffFailures))
             return;
         string key = KeyOf(job.Name, await instance.Number.ConfigureAwait(false));
         if (hasFailed)

@@ -37,8 +37,10 @@ internal sealed class JobLoops : IDisposable
     }
 
     /// <summary>Creates every loop before it starts the first, so that it can be called again after a failure.</summary>
-    public Task RunAsync(DateTimeOffset startedAt, CancellationToken stopping, CancellationToken aborted)
+    public async Task RunAsync(DateTimeOffset startedAt, CancellationToken stopping, CancellationToken aborted)
     {
+        var lease = new WorkerLease(_instance.Store);
+        await using var released = lease.ConfigureAwait(false);
         var unhandled = new UnhandledJobs(_instance, _clock, _unscoped);
         List<Loop> loops =
         [
@@ -47,17 +49,18 @@ internal sealed class JobLoops : IDisposable
             new(_failures, "follow the failures of jobs", _failures.FollowAsync),
             new(_pool, "watch the thread pool", _pool.RunAsync),
             new(unhandled, "look for jobs without a handler", unhandled.StepAsync),
-            .. _monitors.SelectMany(monitor => LoopsOf(monitor, startedAt, aborted)),
+            .. _monitors.SelectMany(monitor => LoopsOf(monitor, lease, startedAt, aborted)),
         ];
         if (_unscoped is not null)
             loops.Add(new(_unscoped, "follow the instances without a scope", _unscoped.RunAsync));
         _instance.Problems.Recovered(this);
-        return Task.WhenAll(loops.Select(loop => _instance.Problems.RepeatAsync(loop.Source, loop.What, loop.Step, stopping)));
+        await Task.WhenAll(loops.Select(loop => _instance.Problems.RepeatAsync(loop.Source, loop.What, loop.Step, stopping)))
+            .ConfigureAwait(false);
     }
 
     public void Dispose() => _telemetry.Dispose();
 
-    private Loop[] LoopsOf(JobMonitor monitor, DateTimeOffset startedAt, CancellationToken aborted)
+    private Loop[] LoopsOf(JobMonitor monitor, WorkerLease lease, DateTimeOffset startedAt, CancellationToken aborted)
     {
         var job = monitor.Job;
         if (job.Schedule.DescribeAmbiguity(startedAt) is { } ambiguity)
@@ -74,7 +77,7 @@ internal sealed class JobLoops : IDisposable
             _failures,
             job.OneOff is null
                 ? runner.RunAsync
-                : new OneOffRunner(_instance.Store.OneOff(job.Name), job.OneOff, runner, _clock, _instance.Logger).RunAsync,
+                : new OneOffRunner(_instance.Store.OneOff(job.Name), job.OneOff, runner, lease, _clock, _instance.Logger).RunAsync,
             monitor,
             _pool,
             aborted

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Quorate.TestKit.Application;
 
+[QuorateJobName("Letter")]
 internal sealed record Letter(string To) : IQuorateJobArguments;
 
 /// <summary>A one-off job that takes as many milliseconds as the setting "letters" specifies.</summary>

@@ -5,7 +5,7 @@ namespace Quorate.Jobs;
 /// <summary>Moves the delayed jobs of one name into their queue when they are due. One instance at a time does that, and also sweeps.</summary>
 internal sealed class OneOffDispatcher(OneOffStore store, JobInstance instance, JobClock clock, ThreadPoolWatch pool)
 {
-    private const int MaxAtOnce = 2_000;
+    private const int MaxAtOnce = 500;
 
     /// <summary>Timers do not follow changes of the clock. A step reads no job that is due later than this.</summary>
     private static readonly TimeSpan s_maxSleep = TimeSpan.FromSeconds(5);
@@ -64,16 +64,25 @@ internal sealed class OneOffDispatcher(OneOffStore store, JobInstance instance, 
         var enqueued = _enqueued.Next;
         long now = (await clock.ReadAsync(isInDoubt: false, held).ConfigureAwait(false)).Now.UtcTicks;
         var keys = await store.ReadIndexAsync(now + s_maxSleep.Ticks, MaxAtOnce, held).ConfigureAwait(false);
-        await store
-            .ChangeAsync(
-                keys.TakeWhile(key => key.Position <= now),
-                (transaction, id, ticket) => store.Move(transaction, id, ticket, JobTicket.Queued),
-                held
-            )
-            .ConfigureAwait(false);
+        if (keys.FindAll(key => key.Position <= now) is [_, ..] due)
+            await EnqueueAsync(due, held).ConfigureAwait(false);
         instance.Problems.Recovered(store);
         await Task.Delay(s_minSleep, held).ConfigureAwait(false);
         await SleepAsync(enqueued, keys is [var first, ..] ? first.Position : now + s_maxSleep.Ticks, held).ConfigureAwait(false);
+    }
+
+    /// <summary>A job needs more memory in the queue. Only a short queue may grow into the headroom, so that a backlog can still shrink.</summary>
+    private async Task EnqueueAsync(List<(long Position, string Id)> due, CancellationToken held)
+    {
+        bool isLong = await store.Queue.CountAsync(held).ConfigureAwait(false) >= MaxAtOnce;
+        await store.ChangeAsync(due, Enqueue, held).ConfigureAwait(false);
+
+        void Enqueue(QuorateTransaction transaction, string id, JobTicket ticket)
+        {
+            store.Move(transaction, id, ticket, JobTicket.Queued);
+            if (isLong)
+                store.LeaveHeadroom(transaction);
+        }
     }
 
     private async Task SweepAsync(CancellationToken held)

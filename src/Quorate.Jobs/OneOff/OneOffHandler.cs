@@ -12,14 +12,14 @@ internal sealed record OneOffHandler(int Parallelism, Func<OneOffStore, string, 
             ? new(parallelism, ReadAsync<T>)
             : throw new ArgumentException($"The job {NameOf(typeof(T))} has an invalid option: Parallelism must be from 1 to 1,000.");
 
-    /// <summary>Includes the enclosing types, because many applications nest a type named Command in each feature.</summary>
+    /// <summary>Uses the full name, so that the handler of Users.Delete never runs a job of the type Files.Delete.</summary>
     public static string NameOf(Type arguments)
     {
         if (arguments.IsAbstract || arguments.IsGenericType)
             throw new ArgumentException(
                 $"{arguments} cannot identify a job, because it is abstract or generic. Use the job's own class or record."
             );
-        string name = arguments.GetCustomAttribute<QuorateJobNameAttribute>()?.Name ?? arguments.FullName!.Split('.')[^1].Replace('+', '.');
+        string name = arguments.GetCustomAttribute<QuorateJobNameAttribute>()?.Name ?? arguments.FullName!.Replace('+', '.');
         return JobDefinition.IsName(name)
             ? name
             : throw new ArgumentException($"The job name of {arguments} {JobDefinition.NameRule}. Set it with [QuorateJobName].");

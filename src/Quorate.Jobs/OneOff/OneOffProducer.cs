@@ -61,10 +61,10 @@ internal sealed class OneOffProducer(JobStore store, TimeProvider time)
 
         async Task<bool> CancelIfIdleAsync()
         {
-            if (
-                await store.ReadTicketAsync(transaction, id, cancellationToken).ConfigureAwait(false) is not { } ticket
-                || await transaction.ContainsKeyAsync(store.Running, id, cancellationToken).ConfigureAwait(false)
-            )
+            if (await store.ReadTicketAsync(transaction, id, cancellationToken).ConfigureAwait(false) is not { } ticket)
+                return false;
+            var mark = await transaction.GetAsync(store.Running, id, cancellationToken).ConfigureAwait(false);
+            if (await WorkerLease.IsAliveAsync(store, mark?.Value, cancellationToken).ConfigureAwait(false))
                 return false;
             store.OneOff(ticket.Name).Cancel(transaction, id, ticket);
             store.Audit(transaction, "cancel", ticket.Name);

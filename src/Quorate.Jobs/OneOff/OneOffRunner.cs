@@ -4,7 +4,14 @@ using Quorate.Integrations;
 namespace Quorate.Jobs;
 
 /// <summary>Records the start and the end of each attempt of a one-off job, which a <see cref="JobRunner"/> runs in between.</summary>
-internal sealed class OneOffRunner(OneOffStore store, OneOffHandler handler, JobRunner runner, JobClock clock, ILogger logger)
+internal sealed class OneOffRunner(
+    OneOffStore store,
+    OneOffHandler handler,
+    JobRunner runner,
+    WorkerLease lease,
+    JobClock clock,
+    ILogger logger
+)
 {
     private const long WarningIntervalMillis = 60_000;
 
@@ -20,7 +27,7 @@ internal sealed class OneOffRunner(OneOffStore store, OneOffHandler handler, Job
     {
         if (JobJson.TryRead<Occurrence>(item.Value) is not { JobId: { } id, Nonce: { } nonce } occurrence)
             return new QuorateException($"Item {item.Id} of the queue {item.Name} is not a job. Add jobs with QuorateJobs.EnqueueAsync.");
-        var attempt = new Attempt(id, nonce, Guid.NewGuid().ToByteArray());
+        var attempt = new Attempt(id, nonce);
         bool hasSucceeded = false;
         try
         {
@@ -41,6 +48,7 @@ internal sealed class OneOffRunner(OneOffStore store, OneOffHandler handler, Job
     {
         try
         {
+            attempt.Mark = await lease.CreateMarkAsync(held).ConfigureAwait(false);
             return await store.Scope.Client.TransactAsync(MarkAsync, held).ConfigureAwait(false)
                 ? await BindAsync(attempt, held).ConfigureAwait(false)
                 : null;
@@ -146,5 +154,8 @@ internal sealed class OneOffRunner(OneOffStore store, OneOffHandler handler, Job
         logger.LogWarning("The job {Job} with the id {JobId} {What}. {Reason}", store.Name, attempt.Id, what, cause.Message);
     }
 
-    private sealed record Attempt(string Id, Guid Nonce, byte[] Mark);
+    private sealed record Attempt(string Id, Guid Nonce)
+    {
+        public byte[] Mark { get; set; } = [];
+    }
 }

@@ -59,6 +59,10 @@ internal sealed class OneOffStore(JobStore scope, string name)
         Place(transaction, id, ticket with { Position = position });
     }
 
+    /// <summary>Makes the members refuse the transaction whenever they would refuse a new job.</summary>
+    public void LeaveHeadroom(QuorateTransaction transaction) =>
+        transaction.Set(scope.Client.GetMap<string, byte[]>(scope.Prefix + "dispatch:leave-headroom"), name, [], TimeSpan.FromSeconds(1));
+
     public void End(QuorateTransaction transaction, string id, JobTicket ticket)
     {
         Leave(transaction, id, ticket);

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+
 namespace Quorate.Integrations.Tests.Jobs.OneOff;
 
 public sealed class CancelTests : LetterHost
@@ -74,6 +76,26 @@ public sealed class CancelTests : LetterHost
 
         await WaitUntilNothingIsLeftAsync();
         Assert.Single(Sent);
+    }
+
+    [Fact]
+    public async Task A_job_counts_as_running_in_a_later_session_and_while_its_instance_stops()
+    {
+        var end = new TaskCompletionSource();
+        Work = (_, token) => end.Task.WaitAsync(token);
+        var host = await StartSenderAsync(static o => o.RetryDelay = TimeSpan.Zero);
+        string id = await Jobs.EnqueueAsync(Ada);
+        await Wait.UntilAsync(() => Sent.Length == 1);
+        await QuorateInMemory.ExpireSessionAsync(host.Services.GetRequiredService<QuorateClient>());
+        await Wait.UntilAsync(() => Sent.Length == 2);
+
+        var stopping = host.StopAsync();
+        await WaitForInstancesAsync(0);
+
+        Assert.False(await Jobs.CancelAsync(id));
+        end.SetResult();
+        await stopping;
+        Assert.Empty(await Client.ListPrimitivesAsync("jobs:worker").ToListAsync());
     }
 
     [Fact]

@@ -86,7 +86,8 @@ public sealed class DeploymentTests : LetterHost
         await Jobs.EnqueueAsync(new Ping(), Hour);
         Clock.Advance(Hour);
         await Wait.UntilAsync(async () =>
-            Runs.Length == 1 && (await Jobs.ListAsync())[0] is { Name: "DeploymentTests.Ping", Pending: 0, LastRun.Error: null }
+            Runs.Length == 1
+            && (await Jobs.ListAsync()).Single(static job => job.Name.EndsWith(".Ping")) is { Pending: 0, LastRun.Error: null }
         );
         Assert.Equal(3, Sent.Length);
         await first.StopAsync();
@@ -112,6 +113,33 @@ public sealed class DeploymentTests : LetterHost
 
         await WaitUntilNothingIsLeftAsync();
         Assert.Equal(1, Assert.Single(Attempts).Context.Attempt);
+    }
+
+    [Fact]
+    public async Task Only_several_failures_in_a_row_make_an_instance_leave_the_jobs_to_others()
+    {
+        var published = new List<long>();
+        Work = async (_, token) =>
+        {
+            published.Add(await Client.GetMap<string, byte[]>("jobs:failures").CountAsync(token));
+            if (published.Count != 2)
+                throw new IOException("no such address");
+        };
+        await StartSenderAsync(static o => (o.Parallelism, o.MaxAttempts) = (1, 1));
+        await WaitForInstancesAsync(1);
+
+        await Task.WhenAll(Enumerable.Range(0, 6).Select(_ => Jobs.EnqueueAsync(Ada)));
+
+        await WaitForAsync(static job => job.DeadLetters == 5);
+        Assert.Equal([0, 0, 0, 0, 0, 1], published);
+    }
+
+    [Fact]
+    public async Task The_name_includes_the_namespace_so_that_no_handler_of_a_namesake_runs_the_job()
+    {
+        await Jobs.EnqueueAsync(new Ping());
+
+        Assert.Equal($"{typeof(DeploymentTests).FullName}.Ping", Assert.Single(await Jobs.ListAsync()).Name);
     }
 
     [QuorateJobName("Letter")]

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Quorate.Integrations.Tests.Jobs.OneOff;
 
+[QuorateJobName("Letter")]
 public sealed record Letter(string To) : IQuorateJobArguments;
 
 /// <summary>Runs instances of an application with the one-off job Letter.</summary>

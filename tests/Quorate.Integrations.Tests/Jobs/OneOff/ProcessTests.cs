@@ -32,6 +32,23 @@ public sealed class ProcessTests : LetterHost
         );
     }
 
+    [Fact, Trait("Platform", "Linux")]
+    public async Task A_job_whose_worker_was_killed_can_be_canceled_before_its_next_attempt()
+    {
+        await using var cluster = await ProcessCluster.StartAsync(1, s_shortSessions);
+        await using var client = QuorateClient.Create(cluster.Servers);
+        var (jobs, queue) = (new QuorateJobs(client), client.GetWorkQueue<byte[]>(Queue.Name));
+        using var victim = new TestApplication($"ConnectionStrings:quorate={cluster.Servers}", "letters=-1");
+        Assert.True(await jobs.TryEnqueueAsync("ada", Ada));
+        await victim.WaitForAsync("began ada");
+        Assert.False(await jobs.CancelAsync("ada"));
+
+        victim.Process.Kill();
+        await Wait.UntilAsync(async () => await queue.ReadAllAsync().AllAsync(static item => item.State != WorkItemState.Taken));
+
+        Assert.True(await jobs.CancelAsync("ada"));
+    }
+
     [Fact]
     public async Task A_restored_backup_has_the_running_and_the_delayed_jobs_with_their_ids_and_times()
     {
@@ -83,6 +100,30 @@ public sealed class ProcessTests : LetterHost
 
         await WaitUntilNothingIsLeftAsync(client);
         Assert.Equal(accepted, Sent.Length);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_backlog_that_becomes_due_at_once_leaves_memory_to_other_data()
+    {
+        await using var cluster = await ProcessCluster.StartAsync(1, "memoryBudget=4MiB");
+        await using var client = QuorateClient.Create(cluster.Servers);
+        var jobs = new QuorateJobs(client, Clock);
+        await FillAsync(_ =>
+            client.TransactAsync(
+                (transaction, token) => Task.WhenAll(Enumerable.Range(0, 100).Select(_ => jobs.EnqueueAsync(transaction, Ada, Hour, token)))
+            )
+        );
+        Assert.True(await jobs.PauseAsync("Letter"));
+        Clock.Advance(Hour);
+
+        var host = await StartSenderAsync(static o => o.Parallelism = 50, servers: cluster.Servers);
+        await Wait.UntilAsync(() => Log.Contains("Cannot dispatch the jobs Letter"));
+
+        await client.GetMap<int, int>("other").SetAsync(1, 1);
+        long delayed = Assert.Single(await jobs.ListAsync()).Delayed;
+        Assert.True(await jobs.ResumeAsync("Letter"));
+        await Wait.UntilAsync(async () => Assert.Single(await jobs.ListAsync()).Delayed < delayed);
         await host.StopAsync();
     }
 
