@@ -6,7 +6,7 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// Implements a log with one row per record. A reader follows only the row with the last position and reads records in pages, so it retains
+/// Implements a log with one row per record. A reader follows the row with the last position and reads records in pages, so it retains
 /// nothing that it has read, and a slow reader delays no other client.
 /// </summary>
 internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : QuorateLog<T>
@@ -91,6 +91,7 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
         var view = rows.InThisCluster().WithoutTimeout();
         var pages = view.WithReads(ReadConsistency.Session); // never older than the last notified position
         using var follow = await view.FollowAsync(s_last, cancellationToken).ConfigureAwait(false);
+        using var tail = new LogTail<T>(view);
         var records = new List<Message<T>>();
         for (long next = from; ; )
         {
@@ -99,12 +100,13 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
             do
             {
                 records.Clear();
-                if (next <= last)
+                if (next <= last && !await tail.TryTakeAsync(next, records, cancellationToken).ConfigureAwait(false))
                     await ReadPageAsync(pages, next, PageRows, records, cancellationToken).ConfigureAwait(false);
                 if (records.Count > 0)
                     next = records[^1].Position + 1;
                 yield return (last, records);
             } while (records.Count > 0 && next <= last);
+            tail.OnCaughtUp(new(KeyOf(next), [2], false), cancellationToken);
         }
     }
 

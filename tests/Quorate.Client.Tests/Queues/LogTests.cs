@@ -52,6 +52,51 @@ public class LogTests(MemberFixture member) : IClassFixture<MemberFixture>
         Assert.Equal(WatchEventKind.Change, (await Next(events)).Kind);
     }
 
+    [Fact]
+    public async Task A_reader_that_keeps_up_receives_records_without_a_request()
+    {
+        await using var client = member.Connect();
+        var log = client.GetLog<string>("pushed");
+        await using var records = await ReadTwentyAsync(log);
+        await log.AppendAsync("21");
+        await log.GetLastPositionAsync(); // the events arrive before this reply
+
+        var next = records.MoveNextAsync();
+        bool wasBuffered = next.IsCompleted;
+
+        Assert.True(await next && wasBuffered);
+        Assert.Equal(("21", 21, 0), Summary(records.Current));
+    }
+
+    [Fact]
+    public async Task A_reader_that_has_kept_up_still_notices_a_trim_and_survives_a_backlog()
+    {
+        await using var client = member.Connect();
+        var (trimmed, flooded) = (client.GetLog<string>("trimmed"), client.GetLog<string>("flooded"));
+        await using IAsyncEnumerator<Message<string>> skipping = await ReadTwentyAsync(trimmed),
+            late = await ReadTwentyAsync(flooded);
+
+        await trimmed.AppendAsync("21");
+        await trimmed.TrimAsync(before: await trimmed.AppendAsync("22"));
+        for (int i = 21; i <= 30; i++)
+            await flooded.AppendAsync($"{i, 300000}");
+
+        Assert.Equal(("22", 22, 1), Summary(await Next(skipping)));
+        for (int i = 21; i <= 30; i++)
+            Assert.Equal(($"{i, 300000}", i, 0), Summary(await Next(late)));
+    }
+
+    private static async Task<IAsyncEnumerator<Message<string>>> ReadTwentyAsync(QuorateLog<string> log)
+    {
+        var records = log.ReadAsync(1).GetAsyncEnumerator();
+        for (int i = 1; i <= 20; i++)
+        {
+            await log.AppendAsync($"{i}");
+            Assert.Equal(($"{i}", i, 0), Summary(await Next(records)));
+        }
+        return records;
+    }
+
     private static (string, long, long) Summary(Message<string> message) => (message.Value, message.Position, message.Missed);
 
     /// <summary>Cuts the connections of the writers and the reader repeatedly. Every record must arrive once and in order.</summary>
