@@ -3,9 +3,11 @@ using System.Threading.Channels;
 namespace Quorate.Client.StateMachines;
 
 /// <summary>A command whose caller waits. The task completes with its outcome, and fails if the command has none.</summary>
-internal sealed class PendingCommand(ReadOnlyMemory<byte> bytes, CancellationToken token)
+internal sealed class PendingCommand(ReadOnlyMemory<byte> bytes, object? decoded, CancellationToken token)
     : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
 {
+    public object? Decoded => decoded;
+
     public ReadOnlyMemory<byte> Bytes => bytes;
 
     public bool IsCanceled => token.IsCancellationRequested;
@@ -42,7 +44,7 @@ internal sealed class CommandSender(MachineCopy copy)
                 if (commands.Count > 0)
                     await CompleteAsync(id, commands, state, await AppendAsync(id, commands, state).ConfigureAwait(false))
                         .ConfigureAwait(false);
-                if (commands.Count > 1 || _queue.Reader.TryPeek(out _))
+                if ((commands.Count > 1 || _queue.Reader.TryPeek(out _)) && SynchronizationContext.Current is null)
                     await Task.Yield(); // lets the callers that continue now join the next record
             }
             catch (Exception failure)

@@ -20,7 +20,7 @@ internal sealed class MachineClass
         State = state.GetExact(type);
         var methods = type.GetMethods(Methods).Where(IsHandler).ToLookup(static method => method.GetParameters()[0].ParameterType);
         foreach (var candidates in methods)
-            _handlers[candidates.Key] = CreateHandler(candidates.Key, [.. candidates]);
+            _handlers[candidates.Key] = CreateHandler(commands, candidates.Key, [.. candidates]);
         if (_handlers.Count == 0)
             throw new NotSupportedException($"{type} has no commands. Add a method whose parameter implements IStateMachineCommand.");
         Commands = commands.AddChoices(new(typeof(IStateMachineCommand), null), _handlers.Keys, "command");
@@ -48,9 +48,10 @@ internal sealed class MachineClass
     public string CommandNames { get; }
 
     /// <summary>Encodes a command, and decodes it again, because a command that cannot be read would stop all copies.</summary>
-    public ReadOnlyMemory<byte> Encode(IStateMachineCommand command)
+    /// <returns>The decoded command only if it is immutable, so that neither the caller's culture nor an earlier run can affect it.</returns>
+    public (ReadOnlyMemory<byte> Bytes, object? Decoded) Encode(IStateMachineCommand command)
     {
-        if (!_handlers.ContainsKey(command.GetType()))
+        if (!_handlers.TryGetValue(command.GetType(), out var handler))
             throw new ArgumentException(
                 $"{State.Type} has no method whose parameters are a {command.GetType()} and an optional StateMachineContext.",
                 nameof(command)
@@ -61,8 +62,8 @@ internal sealed class MachineClass
                 $"The command has {bytes.Length} bytes. The limit is {MachineRecord.MaxCommandBytes}.",
                 nameof(command)
             );
-        Commands.Decode(bytes.Span);
-        return bytes;
+        object? decoded = Commands.Decode(bytes.Span);
+        return (bytes, handler.Command.IsImmutable ? decoded : null);
     }
 
     public object? Apply(object state, object command, StateMachineContext context)
@@ -88,7 +89,7 @@ internal sealed class MachineClass
         && first.IsAssignableFrom(command)
         && (method.Name == "Apply" || (method.IsPublic && first.IsAbstract && first.IsAssignableTo(typeof(IStateMachineCommand))));
 
-    private Handler CreateHandler(Type command, MethodInfo[] candidates)
+    private Handler CreateHandler(Codecs commands, Type command, MethodInfo[] candidates)
     {
         if ((candidates is [_] ? candidates : Array.FindAll(candidates, static one => one.Name == "Apply")) is not [var method])
             throw new NotSupportedException(
@@ -104,8 +105,13 @@ internal sealed class MachineClass
                 $"{State.Type}.{method.Name}({command.Name}) must be synchronous and return {result?.ToString() ?? "void"}, "
                     + "as the command's IStateMachineCommand interface declares."
             );
-        return new(MethodInvoker.Create(method), method.GetParameters().Length == 2, result is null ? null : CreateResultCodec(result));
+        return new(
+            commands.Get(command, "command"),
+            MethodInvoker.Create(method),
+            method.GetParameters().Length == 2,
+            result is null ? null : CreateResultCodec(result)
+        );
     }
 
-    private sealed record Handler(MethodInvoker Method, bool TakesContext, Codec? Result);
+    private sealed record Handler(Codec Command, MethodInvoker Method, bool TakesContext, Codec? Result);
 }

@@ -123,7 +123,7 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
 
     private void Apply(MachineRecord record, int index, PendingCommand? caller)
     {
-        object command = type.Commands.Decode(record.Commands[index].Span)!;
+        object command = caller?.Decoded ?? type.Commands.Decode(record.Commands[index].Span)!;
         lock (_gate)
         {
             if (TryApply(command, ContextOf(record, index), caller))
@@ -181,7 +181,8 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
     {
         try
         {
-            var bytes = type.State.Encode(_object, (int)Math.Min(Checkpoint.Bytes.Length + TailBytes + 4096, Array.MaxLength));
+            long growth = Math.Min(TailBytes, Checkpoint.Bytes.Length) + 4096;
+            var bytes = type.State.Encode(_object, (int)Math.Min(Checkpoint.Bytes.Length + growth, Array.MaxLength));
             object decoded = type.State.Decode(bytes.Span)!;
             if (bytes.Length + TailBytes <= MaxVerifiedBytes)
                 VerifyRepeatable(bytes);

@@ -162,10 +162,11 @@ internal sealed class OpenMachine<TState> : QuorateStateMachine<TState>, IDispos
     {
         ArgumentNullException.ThrowIfNull(command);
         ThrowIfInCommand();
-        var pending = new PendingCommand(_copy.Class.Encode(command), token);
+        var (bytes, decoded) = _copy.Class.Encode(command);
+        var pending = new PendingCommand(bytes, decoded, token);
         if (!_upkeep.FirstRound.IsCompletedSuccessfully)
             await OpenAsync(token).ConfigureAwait(false);
-        for (; ; pending = new(pending.Bytes, token))
+        for (; ; pending = new(bytes, decoded, token))
         {
             _roster.CheckReadable(pending.Bytes.Span);
             _sender.Enqueue(pending);

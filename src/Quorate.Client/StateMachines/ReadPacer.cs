@@ -6,7 +6,7 @@ namespace Quorate.Client.StateMachines;
 internal sealed class ReadPacer
 {
     private const int IdleAfterMilliseconds = 100;
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(20);
     private readonly Signal _demanded = new();
     private long _idleAt;
 

@@ -78,7 +78,7 @@ public class CommandTests : MachineTest
     public async Task A_command_has_at_most_one_mebibyte()
     {
         var bank = await OpenAsync<Bank>();
-        string note = new('x', (1 << 20) - new MachineClass(typeof(Bank)).Encode(new Deposit("ada", 1, "")).Length);
+        string note = new('x', (1 << 20) - new MachineClass(typeof(Bank)).Encode(new Deposit("ada", 1, "")).Bytes.Length);
         await Assert.ThrowsAsync<ArgumentException>(() => bank.ExecuteAsync(new Deposit("ada", 1, note + "x")));
         Assert.Equal(1, await bank.ExecuteAsync(new Deposit("ada", 1, note)));
     }

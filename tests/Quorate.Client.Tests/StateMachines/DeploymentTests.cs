@@ -45,7 +45,10 @@ public class DeploymentTests : MachineTest
         var refusal = await Assert.ThrowsAsync<QuorateUnavailableException>(() => next.ExecuteAsync(new Close("ada")));
         Assert.Contains(old.CopyName, refusal.Message);
 
-        var sent = new MachineRecord(Guid.NewGuid(), 1, null) { Commands = { new MachineClass(typeof(Closing)).Encode(new Close("ada")) } };
+        var sent = new MachineRecord(Guid.NewGuid(), 1, null)
+        {
+            Commands = { new MachineClass(typeof(Closing)).Encode(new Close("ada")).Bytes },
+        };
         await using (await Client.GetLock(Log.Name).AcquireAsync())
         {
             await Log.AppendAsync(sent.ToBytes());
@@ -89,7 +92,9 @@ public class DeploymentTests : MachineTest
     public async Task Commands_that_another_build_left_without_a_snapshot_cause_a_warning()
     {
         var type = new MachineClass(typeof(Bank));
-        await Log.AppendAsync(new MachineRecord(Guid.NewGuid(), 1, null, ~type.Build) { Commands = { type.Encode(new Draw()) } }.ToBytes());
+        await Log.AppendAsync(
+            new MachineRecord(Guid.NewGuid(), 1, null, ~type.Build) { Commands = { type.Encode(new Draw()).Bytes } }.ToBytes()
+        );
         await OpenAsync<Bank>();
         await Wait.UntilAsync(() => Logged.Contains("has repeated records 1 to 1"));
     }

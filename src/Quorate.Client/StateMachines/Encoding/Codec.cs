@@ -79,7 +79,9 @@ internal abstract class Codec(Type type)
 /// <summary>Writes one graph of objects.</summary>
 internal sealed class GraphWriter(Utf8JsonWriter json)
 {
-    private readonly Dictionary<object, long> _offsets = new(ReferenceEqualityComparer.Instance);
+    /// <summary>Most commands are a single object, which needs no dictionary.</summary>
+    private (object? Value, long Offset) _first;
+    private Dictionary<object, long>? _offsets;
 
     public Utf8JsonWriter Json => json;
 
@@ -87,7 +89,7 @@ internal sealed class GraphWriter(Utf8JsonWriter json)
     {
         if (value is null)
             json.WriteNullValue();
-        else if (codec.HasIdentity && _offsets.TryGetValue(value, out long offset))
+        else if (codec.HasIdentity && (value == _first.Value ? _first.Offset : _offsets?.GetValueOrDefault(value)) is > 0 and var offset)
             json.WriteNumberValue(offset);
         else if (json.CurrentDepth < Codec.MaxDepth)
             codec.Write(this, value);
@@ -98,16 +100,22 @@ internal sealed class GraphWriter(Utf8JsonWriter json)
     /// <summary>Records an object whose first token was just written. Whether empty arrays are shared depends on the runtime.</summary>
     public void Remember(object value)
     {
-        if (value is not (ValueType or Array { Length: 0 }))
-            _offsets[value] = json.BytesCommitted + json.BytesPending;
+        if (value is ValueType or Array { Length: 0 })
+            return;
+        long offset = json.BytesCommitted + json.BytesPending;
+        if (_first.Value is null)
+            _first = (value, offset);
+        else
+            (_offsets ??= new(ReferenceEqualityComparer.Instance))[value] = offset;
     }
 }
 
 /// <summary>Reads one graph of objects.</summary>
 internal sealed class GraphReader
 {
-    private readonly Dictionary<long, object> _objects = [];
-    private readonly List<Action> _deferred = [];
+    private (object? Value, long Offset) _first;
+    private Dictionary<long, object>? _objects;
+    private List<Action>? _deferred;
 
     public object? ReadNext(Codec codec, ref Utf8JsonReader json)
     {
@@ -119,15 +127,26 @@ internal sealed class GraphReader
         json.TokenType switch
         {
             JsonTokenType.Null => null,
-            JsonTokenType.Number when codec.HasIdentity => _objects.GetValueOrDefault(json.GetInt64())
+            JsonTokenType.Number when codec.HasIdentity => Find(json.GetInt64())
                 ?? throw new JsonException($"The stored value is not a {codec.Type}, or is an array that its own items refer to."),
             _ => codec.Read(this, ref json),
         };
 
-    public object Remember(long offset, object value) => value is ValueType ? value : _objects[offset] = value;
+    public object Remember(long offset, object value)
+    {
+        if (value is ValueType)
+            return value;
+        if (_first.Value is null)
+            _first = (value, offset);
+        else
+            (_objects ??= [])[offset] = value;
+        return value;
+    }
 
     /// <summary>Delays filling a collection until its keys are complete, because a key can be part of a cycle.</summary>
-    public void Defer(Action fill) => _deferred.Add(fill);
+    public void Defer(Action fill) => (_deferred ??= []).Add(fill);
 
-    public void Complete() => _deferred.ForEach(static fill => fill());
+    public void Complete() => _deferred?.ForEach(static fill => fill());
+
+    private object? Find(long offset) => offset == _first.Offset ? _first.Value : _objects?.GetValueOrDefault(offset);
 }
