@@ -79,11 +79,11 @@ public class LogTests(MemberFixture member) : IClassFixture<MemberFixture>
         await trimmed.AppendAsync("21");
         await trimmed.TrimAsync(before: await trimmed.AppendAsync("22"));
         for (int i = 21; i <= 30; i++)
-            await flooded.AppendAsync($"{i, 300000}");
+            await flooded.AppendAsync($"{i}".PadLeft(300_000));
 
         Assert.Equal(("22", 22, 1), Summary(await Next(skipping)));
         for (int i = 21; i <= 30; i++)
-            Assert.Equal(($"{i, 300000}", i, 0), Summary(await Next(late)));
+            Assert.Equal(($"{i}".PadLeft(300_000), i, 0), Summary(await Next(late)));
     }
 
     private static async Task<IAsyncEnumerator<Message<string>>> ReadTwentyAsync(QuorateLog<string> log)
