@@ -60,7 +60,7 @@ internal sealed class CopyRoster(MachineCopy copy, CommandSender sender) : IAsyn
         }
     }
 
-    /// <summary>Refuses a class whose snapshots an open copy of the same version could not load.</summary>
+    /// <summary>Refuses a class whose snapshots or commands would stop an open copy.</summary>
     public void CheckFields()
     {
         if (Others.Find(other => other.Copy.Version == copy.Class.Version && other.StateNames != copy.Class.StateNames) is { } found)
@@ -68,6 +68,11 @@ internal sealed class CopyRoster(MachineCopy copy, CommandSender sender) : IAsyn
                 $"Cannot open {copy.Store}: {copy.Class.State.Type} has other fields than the open copy {found.Copy.Name}, but the same "
                     + $"version. If you have changed the class, mark it with [StateMachineVersion({copy.Class.Version + 1})]."
             );
+        foreach (var other in Others)
+            if (MemberNames.FindRetyped(copy.Class.CommandNames, other.CommandNames) is { } name)
+                throw new QuorateConfigurationException(
+                    $"Cannot open {copy.Store}: {name.TrimStart('$')} has another type in the open copy {other.Copy.Name}. Add a new field instead."
+                );
     }
 
     /// <summary>Refuses a command at which an open copy would stop.</summary>

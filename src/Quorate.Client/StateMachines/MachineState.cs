@@ -8,18 +8,24 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
 {
     private const int MinTailBytes = 1 << 20;
     private const int MaxVerifiedBytes = 256 * 1024;
+    private const int SlowUndoBytes = 64 * 1024;
     private const int UndosPerCheckpoint = 8;
+
+    /// <summary>All copies must use the same value, because decoding can change the later order of a dictionary.</summary>
+    private const int RepeatsPerBase = 4096;
 
     [ThreadStatic]
     private static bool s_isApplying;
 
     private readonly object _gate = new();
 
-    /// <summary>The commands that have taken effect since the checkpoint.</summary>
+    /// <summary>The commands that have taken effect since <see cref="_base"/>.</summary>
     private readonly List<(MachineRecord Record, int Index)> _tail = [];
 
     /// <summary>The application's object, or null while it may contain part of a command.</summary>
     private object? _object = type.State.Decode(start.Bytes.Span);
+    private ReadOnlyMemory<byte> _base = start.Bytes;
+    private int _repeats;
     private DateTimeOffset _time = start.Info.Time;
     private long _position = start.Info.Position;
     private long _applyingSince;
@@ -159,7 +165,9 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
         _applyingSince = Stopwatch.GetTimestamp();
         _object = Rebuild();
         TailBytes += (Checkpoint.Bytes.Length + _tail.Count) / 2 / UndosPerCheckpoint;
-        if (_hasWarnedOfUndo || Checkpoint.Bytes.Length < MinTailBytes)
+        if ((_repeats += _tail.Count) >= RepeatsPerBase)
+            TryRenewBase(verifies: false);
+        if (_hasWarnedOfUndo || _base.Length < SlowUndoBytes)
             return;
         _hasWarnedOfUndo = true;
         problems.Warn(
@@ -170,35 +178,44 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
 
     private object Rebuild()
     {
-        object state = type.State.Decode(Checkpoint.Bytes.Span)!;
+        object state = type.State.Decode(_base.Span)!;
         foreach (var (record, index) in _tail)
             type.Apply(state, type.Commands.Decode(record.Commands[index].Span)!, ContextOf(record, index));
         return state;
     }
 
-    /// <summary>Continues with the decoded state, so that this copy equals one that loads the snapshot, even in the order of a set.</summary>
     private void TakeCheckpoint(long position, Guid id)
+    {
+        if (!TryRenewBase(verifies: true))
+            return;
+        (TailBytes, CheckpointTimestamp) = (0, Stopwatch.GetTimestamp());
+        Checkpoint = new(new(position, id, _time, Version, _base.Length, Checkpoint.HashOf(_base), copyName), _base);
+        Passed.Enqueue(Checkpoint.Info);
+        if (Passed.Count > 256)
+            Passed.TryDequeue(out _);
+    }
+
+    /// <summary>Continues with the decoded state, so that this copy equals one that loads the snapshot, even in the order of a set.</summary>
+    private bool TryRenewBase(bool verifies)
     {
         try
         {
             long growth = Math.Min(TailBytes, Checkpoint.Bytes.Length) + 4096;
             var bytes = type.State.Encode(_object, (int)Math.Min(Checkpoint.Bytes.Length + growth, Array.MaxLength));
             object decoded = type.State.Decode(bytes.Span)!;
-            if (bytes.Length + TailBytes <= MaxVerifiedBytes)
+            if (verifies && bytes.Length + TailBytes <= MaxVerifiedBytes)
                 VerifyRepeatable(bytes);
             lock (_gate)
                 _object = decoded;
             _tail.Clear();
-            (TailBytes, CheckpointTimestamp) = (0, Stopwatch.GetTimestamp());
-            Checkpoint = new(new(position, id, _time, Version, bytes.Length, Checkpoint.HashOf(bytes), copyName), bytes);
-            Passed.Enqueue(Checkpoint.Info);
-            if (Passed.Count > 256)
-                Passed.TryDequeue(out _);
+            (_base, _repeats) = (bytes, 0);
             problems.Set(Problem.NotEncoded, null);
+            return true;
         }
         catch (Exception failure) when (!IsShortage(failure))
         {
             problems.Set(Problem.NotEncoded, $"cannot take a snapshot of its state, so its log grows. {failure.Message}", failure);
+            return false;
         }
     }
 

@@ -15,6 +15,7 @@ internal sealed class OpenMachine<TState> : QuorateStateMachine<TState>, IDispos
     private readonly CommandSender _sender;
     private readonly CopyRoster _roster;
     private readonly MachineUpkeep _upkeep;
+    private readonly Task _sending;
     private readonly Task _running;
     private int _isDisposed;
     private bool _hasTriedLastSnapshot;
@@ -27,7 +28,10 @@ internal sealed class OpenMachine<TState> : QuorateStateMachine<TState>, IDispos
         var follower = new LogFollower(_copy);
         _upkeep = new(_copy, _roster, follower);
         using (ExecutionContext.SuppressFlow())
+        {
+            _sending = Task.Run(_sender.RunAsync);
             _running = Task.Run(() => RunAsync(follower));
+        }
     }
 
     public override string CopyName => _copy.Name;
@@ -132,6 +136,8 @@ internal sealed class OpenMachine<TState> : QuorateStateMachine<TState>, IDispos
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
             return;
+        _sender.Close();
+        await _sending.WaitAsync(s_closeTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // later commands fail below
         await TryStoreSnapshotAsync(CancellationToken.None).ConfigureAwait(false);
         _copy.Close();
         await _closing.CancelAsync().ConfigureAwait(false);
@@ -149,7 +155,7 @@ internal sealed class OpenMachine<TState> : QuorateStateMachine<TState>, IDispos
     /// <summary>The upkeep ends when the copy or its client is disposed, or when the copy was refused.</summary>
     private async Task RunAsync(LogFollower follower)
     {
-        var others = Task.WhenAll(follower.RunAsync(_closing.Token), _sender.RunAsync());
+        var others = Task.WhenAll(follower.RunAsync(_closing.Token), _sending);
         await _upkeep.RunAsync(_closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _copy.Close();
         _sender.Close();

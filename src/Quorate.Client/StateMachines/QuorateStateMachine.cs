@@ -63,7 +63,8 @@ public abstract class QuorateStateMachine<TState> : IAsyncDisposable
     /// <exception cref="QuorateException">The copies differ, or the state cannot be stored.</exception>
     public abstract Task CheckpointAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Closes this copy, after it has tried for up to five seconds to store a snapshot. The state stays in the cluster.</summary>
+    /// <summary>Closes this copy. The state stays in the cluster.</summary>
+    /// <remarks>It first completes the pending commands and stores a snapshot, and waits up to five seconds for each step.</remarks>
     public abstract ValueTask DisposeAsync();
 }
 

@@ -78,7 +78,7 @@ public static class QuorateStateMachineExtensions
     /// <param name="name">The name of the state machine.</param>
     /// <param name="copyToKeep">The name of the open copy whose state is right.</param>
     /// <param name="cancellationToken">A token that ends the wait. The repair may still happen.</param>
-    /// <exception cref="InvalidOperationException">That copy is not open.</exception>
+    /// <exception cref="InvalidOperationException">That copy is not open, or an open copy of a lower version has other fields.</exception>
     /// <exception cref="QuorateOutcomeUnknownException">The repair is not complete after a minute, and continues.</exception>
     public static async Task RepairStateMachineAsync(
         this QuorateGroup group,
@@ -88,7 +88,12 @@ public static class QuorateStateMachineExtensions
     )
     {
         var store = new MachineStore(group, name);
-        await ReadCopiesAsync().ConfigureAwait(false);
+        var copies = await ReadCopiesAsync().ConfigureAwait(false);
+        var kept = copies.First(one => one.Copy.Name == copyToKeep);
+        if (copies.Find(one => one.Copy.Version < kept.Copy.Version && one.StateNames != kept.StateNames) is { Copy: var older })
+            throw new InvalidOperationException(
+                $"Cannot repair {store}: the older copy {older.Name} could not load the fields of {copyToKeep}. Finish the deployment first."
+            );
         var before = await store
             .UpdateCatalogAsync(catalog => catalog with { CopyToKeep = copyToKeep }, cancellationToken)
             .ConfigureAwait(false);

@@ -123,6 +123,42 @@ public class CommandTests : MachineTest
         Hanging.Released.Set();
     }
 
+    [Fact]
+    public async Task Closing_a_copy_completes_the_commands_that_it_has_accepted()
+    {
+        var bank = await OpenAsync<Bank>();
+        var sent = Task.WhenAll(Enumerable.Range(0, 40).Select(_ => bank.ExecuteAsync(new Deposit("ada", 1, new string('x', 70_000)))));
+        await bank.DisposeAsync();
+        Assert.Equal(40, (await sent)[^1]);
+    }
+
+    [Fact]
+    public async Task Commands_that_throw_in_a_row_do_not_each_repeat_all_earlier_commands()
+    {
+        await OpenAsync<Bank>();
+        var bank = await OpenAsync<Counted>();
+        await Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => bank.ExecuteAsync(new Deposit("ada", 1))));
+        await Assert.ThrowsAsync<KeyNotFoundException>(() =>
+            Task.WhenAll(Enumerable.Range(0, 100).Select(_ => bank.ExecuteAsync(new Transfer("ada", "unknown", 1))))
+        );
+        Assert.InRange(Counted.Calls, 1000, 10_000);
+        Assert.Equal(1001, await bank.ExecuteAsync(new Deposit("ada", 1)));
+        await bank.CheckpointAsync();
+        await UntilComparedAsync();
+        Assert.Empty(Client.Context.Problems);
+    }
+
+    private sealed class Counted : Bank
+    {
+        public static int Calls { get; private set; }
+
+        public override long Apply(Deposit deposit, StateMachineContext context)
+        {
+            Calls++;
+            return base.Apply(deposit, context);
+        }
+    }
+
     private sealed class Hanging : Bank
     {
         public static SemaphoreSlim Entered { get; } = new(0);

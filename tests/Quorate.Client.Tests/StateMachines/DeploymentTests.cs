@@ -116,6 +116,69 @@ public class DeploymentTests : MachineTest
         Assert.Equal(10, await old.ExecuteAsync(new Deposit("ada", 10)));
     }
 
+    [Fact]
+    public async Task A_new_field_whose_initial_value_is_a_shared_record_causes_no_mismatch()
+    {
+        var old = await OpenAsync<Ledger<Entry>>();
+        await OpenAsync<LedgerWithFees>();
+        for (int i = 0; i < 2; i++)
+        {
+            await old.ExecuteAsync(new Close("ada"));
+            await old.CheckpointAsync();
+        }
+        await UntilComparedAsync();
+        Assert.Null((await InfoAsync()).Mismatch);
+    }
+
+    [Fact]
+    public async Task A_repair_cannot_keep_a_copy_whose_fields_an_older_open_copy_lacks()
+    {
+        var (old, next) = (await OpenAsync<Bank>(), await OpenAsync<WithFee>());
+        await Assert.ThrowsAsync<InvalidOperationException>(() => Client.RepairStateMachineAsync("bank", next.CopyName));
+        await Client.RepairStateMachineAsync("bank", old.CopyName);
+    }
+
+    [Fact]
+    public async Task A_class_is_refused_if_a_field_of_a_command_has_another_type_in_an_open_copy()
+    {
+        await OpenAsync<Counting<int>>();
+        Assert.Contains("Count.number", (await Assert.ThrowsAsync<QuorateConfigurationException>(OpenAsync<Counting<string>>)).Message);
+    }
+
+    private sealed class Counting<T> : Bank
+    {
+        public void Apply(Count count) => Balances[$"{count.Number}"] = 1;
+
+        public sealed record Count(T Number) : IStateMachineCommand;
+    }
+
+    private sealed record Money(long Cents)
+    {
+        public static Money Zero { get; } = new(0);
+    }
+
+    private sealed class Entry;
+
+    private sealed class EntryWithFee
+    {
+        public Money Fee { get; set; } = Money.Zero;
+    }
+
+    private class Ledger<T>
+        where T : new()
+    {
+        private readonly List<(string, T)> _entries = [];
+
+        public bool Apply(Close close)
+        {
+            _entries.Add((close.Account, new()));
+            return true;
+        }
+    }
+
+    [StateMachineVersion(2)]
+    private sealed class LedgerWithFees : Ledger<EntryWithFee>;
+
     private sealed class OldCards : Bank
     {
         public enum Tier

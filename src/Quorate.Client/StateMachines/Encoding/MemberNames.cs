@@ -16,10 +16,21 @@ internal static class MemberNames
             foreach (var (name, inner) in codec.Members.Where(member => withValues || member.Codec is not null))
             {
                 names.Add($"{parent}.{name}");
+                if (withValues && inner is { Type.IsEnum: false } && ScalarCodecs.Find(inner.Type) is not null)
+                    names.Add($"{parent}.{name}:{inner.Type.Name}");
                 if (inner is not null && visited.Add((name, inner)))
                     Visit(name, inner);
             }
         }
+    }
+
+    /// <summary>Returns a field that the two lists have with different scalar types, which follow a colon.</summary>
+    public static string? FindRetyped(string first, string second)
+    {
+        return Only(first, second).Intersect(Only(second, first)).FirstOrDefault();
+
+        static IEnumerable<string> Only(string names, string others) =>
+            names.Split(' ').Except(others.Split(' ')).Select(static name => name.Split(':')[0]);
     }
 
     /// <summary>Returns the names that a reader of the value must know, and its other strings in the same form.</summary>
