@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Quorate.Client.Core;
-using Quorate.Wire;
 
 namespace Quorate.Client;
 
