@@ -143,10 +143,12 @@ internal sealed class JobWorker(
         }
     }
 
-    private static async Task FailAsync(WorkItem<byte[]> item, Exception failure, CancellationToken held)
+    /// <summary>Omits the error of a one-off job when memory is short, because errors can double the size of a backlog.</summary>
+    private async Task FailAsync(WorkItem<byte[]> item, Exception failure, CancellationToken held)
     {
         await using var failed = item.ConfigureAwait(false);
-        await item.ReportErrorAsync(JobRunner.Describe(failure), held).ConfigureAwait(false);
+        if (job.OneOff is null || await instance.Store.OneOff(job.Name).HasHeadroomAsync(held).ConfigureAwait(false))
+            await item.ReportErrorAsync(JobRunner.Describe(failure), held).ConfigureAwait(false);
     }
 
     private sealed class Turn

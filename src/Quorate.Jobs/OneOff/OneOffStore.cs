@@ -43,6 +43,8 @@ internal sealed class OneOffStore(JobStore scope, string name)
 
     private QuorateCounterMap<string> Counts => field ??= scope.Client.GetCounterMap<string>(_prefix + ":counts:use-reserve");
 
+    private QuorateMap<string, byte[]> Headroom => field ??= scope.Client.GetMap<string, byte[]>(scope.Prefix + "dispatch:leave-headroom");
+
     /// <summary>Gets the arguments by id. The suffix keeps a backlog from using up the memory of other data.</summary>
     public QuorateMap<string, T> ArgumentsOf<T>() => scope.Client.GetMap<string, T>(_prefix + ":arguments:leave-headroom");
 
@@ -60,8 +62,21 @@ internal sealed class OneOffStore(JobStore scope, string name)
     }
 
     /// <summary>Makes the members refuse the transaction whenever they would refuse a new job.</summary>
-    public void LeaveHeadroom(QuorateTransaction transaction) =>
-        transaction.Set(scope.Client.GetMap<string, byte[]>(scope.Prefix + "dispatch:leave-headroom"), name, [], TimeSpan.FromSeconds(1));
+    public void LeaveHeadroom(QuorateTransaction transaction) => transaction.Set(Headroom, name, [], TimeSpan.FromSeconds(1));
+
+    /// <summary>Determines whether the members would accept a new job.</summary>
+    public async Task<bool> HasHeadroomAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Headroom.SetAsync(name, [], TimeSpan.FromSeconds(1), cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (QuorateUnavailableException refusal) when (!refusal.IsOutage)
+        {
+            return false;
+        }
+    }
 
     public void End(QuorateTransaction transaction, string id, JobTicket ticket)
     {

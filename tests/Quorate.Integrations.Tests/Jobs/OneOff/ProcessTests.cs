@@ -128,6 +128,23 @@ public sealed class ProcessTests : LetterHost
     }
 
     [Fact]
+    public async Task The_errors_of_a_backlog_are_only_logged_when_memory_is_short()
+    {
+        await using var cluster = await ProcessCluster.StartAsync(1, "memoryBudget=4MiB");
+        await using var client = QuorateClient.Create(cluster.Servers);
+        var (jobs, dead) = (new QuorateJobs(client), client.GetWorkQueue<byte[]>(Queue.Name).DeadLetters);
+        await jobs.EnqueueAsync(Ada);
+        await FillAsync(_ => jobs.EnqueueAsync(new Letter(new('x', 30_000)), 24 * Hour));
+        Work = static (_, _) => throw new IOException("The mail server is down.");
+
+        var host = await StartSenderAsync(static o => o.MaxAttempts = 1, servers: cluster.Servers);
+        await Wait.UntilAsync(async () => await dead.CountAsync() == 1 && Log.Contains("failed in attempt 1 of 1"));
+
+        Assert.Null((await dead.ReadAllAsync().SingleAsync()).LastError);
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task The_command_manages_the_jobs_of_a_scope_with_its_permissions_and_is_audited()
     {
         using var directory = new TemporaryDirectory();
