@@ -74,6 +74,7 @@ public static class QuorateServiceDiscoveryExtensions
             .Configure(configure ?? (static _ => { }))
             .Validate(static o => o.GracePeriod > TimeSpan.Zero, "The GracePeriod of service discovery must be positive.");
         services.AddHttpClient().AddServiceDiscovery(); // providers are asked in the order of their registration
+        services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<ServiceDirectory>();
         services.TryAddSingleton<RegistryWatcher>();
         services.AddHostedService(static provider => provider.GetRequiredService<RegistryWatcher>());

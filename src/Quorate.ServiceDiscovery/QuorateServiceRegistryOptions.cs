@@ -25,7 +25,7 @@ public abstract class QuorateServiceRegistryOptions
 
     internal QuorateMap<string, byte[]> MapIn(IServiceProvider services) =>
         ServiceName.IsValid(Scope)
-            ? ClientIn(services).GetGroup(Group).GetMap<string, byte[]>(ServiceRecord.MapPrefix + Scope.ToLowerInvariant())
+            ? ClientIn(services).GetGroup(Group).GetMap<string, byte[]>(ServiceRecord.MapOf(Scope))
             : throw new QuorateConfigurationException($"\"{Scope}\" cannot be the Scope of a service registry. {ServiceName.Rule}");
 }
 

@@ -36,8 +36,8 @@ internal sealed class AdvertisedEndpoints
 
     public bool IsEmpty => _given.Length == 0 && Bound.Count == 0;
 
-    /// <summary>Gets whether the addresses are the server's own. A configured URL or host name may lead to several instances.</summary>
-    public bool AreExclusive => _given.Length == 0 && Uri.CheckHostName(_host) != UriHostNameType.Dns;
+    /// <summary>Gets whether the addresses are the server's own. A URL, a name or a virtual IP may lead to several instances.</summary>
+    public bool AreExclusive => _given.Length == 0 && (_host is null || MachineAddress.IsLocal(_host));
 
     private ICollection<string> Bound => _server?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
 

@@ -31,8 +31,7 @@ internal sealed class InstanceRegistration(
             _log.NotListening(name); // as in a WebApplicationFactory
             return;
         }
-        if (_endpoints.AreExclusive)
-            _record = _record with { BoundAt = DateTimeOffset.UtcNow };
+        _record = _record with { BoundAt = DateTimeOffset.UtcNow };
         await RetryLoop
             .RunAsync(RefreshAsync, failure => _log.Warn($"Cannot register the service {name}: {failure.Message}", failure), stopping)
             .ConfigureAwait(false);
@@ -47,6 +46,8 @@ internal sealed class InstanceRegistration(
         byte[]? stored = await _map.GetValueOrDefaultAsync(_key, stopping).ConfigureAwait(false);
         if (_record.Endpoints.Length == 0)
         {
+            if (!_endpoints.AreExclusive)
+                _record = _record with { BoundAt = null };
             _record = _record with { Endpoints = await _endpoints.FindAsync(stopping).ConfigureAwait(false) };
             if (_record.Endpoints.All(static one => one.Url.IsLoopback))
                 _log.OnlyLoopback(name);

@@ -26,6 +26,10 @@ internal static class MachineAddress
             .ToString();
     }
 
+    public static bool IsLocal(string host) =>
+        IPAddress.TryParse(host, out var ip)
+        && NetworkInterface.GetAllNetworkInterfaces().Any(one => one.GetIPProperties().UnicastAddresses.Any(at => at.Address.Equals(ip)));
+
     /// <summary>Looks up a route by connecting a datagram socket, which sends nothing.</summary>
     private static async Task<IPAddress?> RouteToAsync(string address, CancellationToken cancellationToken)
     {

@@ -98,6 +98,16 @@ internal sealed class FailoverFilter(ServiceDirectory directory, IOptions<Servic
             {
                 return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
             }
+            catch (HttpRequestException failure)
+                when (failure.HttpRequestError == HttpRequestError.NameResolutionError && url.Authority == attempts.Service.Authority)
+            {
+                throw new HttpRequestException(
+                    failure.HttpRequestError,
+                    $"This application knows no ready instance of {url.Scheme}://{url.Host}, and the DNS lookup failed: {failure.Message}. "
+                        + "Check `quorate services`, the Scope, and the connection to Quorate.",
+                    failure.InnerException
+                );
+            }
             catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
             {
                 var address = AddressOf(url);

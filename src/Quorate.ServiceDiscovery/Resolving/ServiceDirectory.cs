@@ -6,20 +6,24 @@ namespace Quorate.ServiceDiscovery;
 
 /// <summary>A caller's copy of the registry, with the entries that have disappeared and the addresses that do not respond.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and its tokens outlive it.")]
-internal sealed class ServiceDirectory
+internal sealed class ServiceDirectory(TimeProvider time)
 {
+    /// <summary>The entry of a crashed instance ends sooner. One that lasts longer had its port closed by a firewall or a proxy.</summary>
+    private static readonly TimeSpan s_maxSessionAfterExit = TimeSpan.FromMinutes(1);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ServiceRecord> _records = [];
 
     /// <summary>The keys that disappeared without a withdrawal, each with the start of its grace period.</summary>
     private readonly Dictionary<string, long> _missing = [];
 
-    /// <summary>The keys whose port was seen closed. They get no grace period, because any program may have opened it since.</summary>
-    private readonly HashSet<string> _exited = [];
+    /// <summary>When each key's port closed. Such a key gets no grace period, because any program may have opened it since.</summary>
+    private readonly Dictionary<string, long> _exited = [];
 
     private readonly HashSet<Uri> _monitored = [];
     private readonly HashSet<Uri> _suspected = [];
     private readonly HashSet<Uri> _unreachable = [];
+    private readonly HashSet<Uri> _closed = [];
     private volatile CancellationTokenSource _changed = new();
 
     /// <summary>The entries that are in the registry, by address. It is built when it is needed.</summary>
@@ -110,6 +114,7 @@ internal sealed class ServiceDirectory
         {
             var known = _records.Values.SelectMany(AddressesOf).ToHashSet();
             _unreachable.IntersectWith(known);
+            _closed.IntersectWith(_unreachable);
             _monitored.IntersectWith(known);
             var missing = _missing.Keys.SelectMany(key => AddressesOf(_records[key]));
             Uri[] addresses = [.. missing.Union(_suspected).Union(_unreachable).Union(_monitored)];
@@ -124,9 +129,10 @@ internal sealed class ServiceDirectory
         {
             if (result == ProbeResult.Responds ? _unreachable.Remove(address) : _unreachable.Add(address))
                 Notify();
-            if (result != ProbeResult.Refused)
+            if (result != ProbeResult.Refused || !_closed.Add(address))
                 return;
-            _exited.UnionWith(_records.Where(one => HasExited(one.Value, address)).Select(static one => one.Key));
+            foreach (var (key, _) in _records.Where(one => HasExited(one.Value, address)))
+                _exited[key] = time.GetTimestamp();
             RemoveEnded();
         }
     }
@@ -153,7 +159,9 @@ internal sealed class ServiceDirectory
     }
 
     /// <summary>Removes the missing entries of processes that have ended, because another program could answer their probes.</summary>
-    private void RemoveEnded() => Remove(_missing.Keys.Where(key => _exited.Contains(key) || RivalsOf(_records[key]).Any()));
+    private void RemoveEnded() => Remove(_missing.Keys.Where(key => HasJustExited(key) || RivalsOf(_records[key]).Any()));
+
+    private bool HasJustExited(string key) => _exited.TryGetValue(key, out long at) && time.GetElapsedTime(at) < s_maxSessionAfterExit;
 
     /// <summary>Returns the entries of other applications that have one of the same addresses.</summary>
     private IEnumerable<ServiceRecord> RivalsOf(ServiceRecord record)

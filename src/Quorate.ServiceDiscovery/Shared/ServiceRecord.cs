@@ -8,7 +8,6 @@ namespace Quorate.ServiceDiscovery;
 /// <param name="State">A string, so that later releases can add states. An unknown state receives no requests.</param>
 internal sealed record ServiceRecord(string Service, string Instance, string Machine, string State, EndpointRecord[] Endpoints)
 {
-    /// <summary>The name of a registry's map is this prefix and the scope.</summary>
     public const string MapPrefix = "service-registry:";
 
     public const string Ready = "ready";
@@ -17,6 +16,11 @@ internal sealed record ServiceRecord(string Service, string Instance, string Mac
 
     /// <summary>Gets when the instance began to listen, or null if other instances may share its addresses, as behind a proxy.</summary>
     public DateTimeOffset? BoundAt { get; init; }
+
+    /// <summary>Names a registry's map. The suffix lets instances register and withdraw while the memory budget is used up.</summary>
+    public static string MapOf(string scope) => $"{MapPrefix}{scope.ToLowerInvariant()}:use-reserve";
+
+    public static string ScopeOf(string map) => map.Split(':')[1];
 
     /// <summary>Returns null if the value is malformed.</summary>
     public static ServiceRecord? TryRead(byte[] value)

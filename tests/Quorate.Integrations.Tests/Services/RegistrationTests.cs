@@ -206,7 +206,28 @@ public sealed class RegistrationTests : IAsyncLifetime, IAsyncDisposable
         await client.Groups.CreateAsync("naming", new QuorateGroupOptions { Partitions = 2 });
 
         await app.ExpectAsync(app.Urls);
-        Assert.Equal(1, await client.GetGroup("naming").GetMap<string, byte[]>("service-registry:staging").CountAsync());
+        Assert.Equal(1, await client.GetGroup("naming").GetMap<string, byte[]>("service-registry:staging:use-reserve").CountAsync());
+    }
+
+    [Fact]
+    public async Task An_instance_is_replaced_while_the_memory_budget_is_used_up()
+    {
+        await using var cluster = await ProcessCluster.StartAsync(1, "memoryBudget=4MiB");
+        await using var hosts = new ServiceHosts(cluster.Servers);
+        var (first, caller) = (await hosts.StartOrdersAsync(), await hosts.StartCallerAsync());
+        await caller.ExpectAsync(first.Urls);
+        var other = caller.Services.GetRequiredService<QuorateClient>().GetMap<int, byte[]>("other");
+        await Assert.ThrowsAsync<QuorateUnavailableException>(async () =>
+        {
+            for (int i = 0; i < 1_000; i++)
+                await other.SetAsync(i, new byte[30_000]);
+        });
+
+        var second = await hosts.StartOrdersAsync();
+        await first.StopAsync();
+
+        Assert.False(hosts.Log.Contains("did not confirm the withdrawal"));
+        await caller.ExpectAsync(second.Urls);
     }
 
     [Fact]

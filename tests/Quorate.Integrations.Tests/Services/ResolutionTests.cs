@@ -1,8 +1,10 @@
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.ServiceDiscovery;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Quorate.Integrations.Tests.Services;
 
@@ -140,6 +142,63 @@ public sealed class ResolutionTests : IAsyncLifetime, IAsyncDisposable
         await caller.ExpectAsync(urls);
         await Map.RemoveManyAsync(["running", "crashed"]);
         await caller.ExpectAsync(urls[..1]);
+    }
+
+    [Fact]
+    public async Task An_entry_that_has_outlived_a_closed_port_has_its_grace_period_again()
+    {
+        var clock = new FakeTimeProvider();
+        var caller = await _hosts.StartAsync(s =>
+            s.AddSingleton<TimeProvider>(clock).AddQuorateServiceEndpointProvider(static o => o.ProbeContinuously = true)
+        );
+        string[] urls = [caller.Urls.Single(), $"http://127.0.0.1:{Ports.Free()}"];
+        await PutAsync("blocked", urls[1]);
+        await PutAsync("other", urls[0]);
+        await caller.ExpectAsync(urls[..1]);
+        await _hosts.StartAsync(static _ => { }, "urls=" + urls[1]);
+        await caller.ExpectAsync(urls);
+
+        clock.Advance(TimeSpan.FromMinutes(2));
+        await Map.RemoveAsync("blocked");
+        await PutAsync("other", urls[0], "unhealthy");
+        await caller.ExpectAsync(urls[1..]);
+    }
+
+    [Fact]
+    public async Task Instances_can_share_an_IP_address_that_belongs_to_another_machine()
+    {
+        int port = Ports.Free();
+        string[] settings = [$"urls=http://127.0.0.1:{port}", "ServiceRegistration:Address=192.0.2.1"];
+        string[] shared = [$"http://192.0.2.1:{port}"];
+        var orders = await _hosts.StartOrdersAsync(settings);
+        var caller = await _hosts.StartCallerAsync();
+        await caller.ExpectAsync(shared);
+
+        await orders.Services.GetRequiredService<IServer>().StopAsync(default); // frees the port, as if it ran on another machine
+        await _hosts.StartAsync(static s => s.AddQuorateServiceRegistration("billing"), settings);
+        await caller.ExpectAsync(shared, "http://billing");
+        Assert.Equal(shared, await (await _hosts.StartCallerAsync()).ListAsync());
+    }
+
+    [Fact]
+    public async Task An_unknown_host_is_reported_as_a_service_without_instances()
+    {
+        var caller = await _hosts.StartAsync(static s =>
+            s.AddQuorateServiceEndpointProvider()
+                .AddHttpClient("offline")
+                .ConfigurePrimaryHttpMessageHandler(static () =>
+                    new SocketsHttpHandler
+                    {
+                        UseProxy = false,
+                        ConnectCallback = static (_, _) => throw new SocketException((int)SocketError.HostNotFound),
+                    }
+                )
+        );
+
+        var failure = await Assert.ThrowsAsync<HttpRequestException>(() => caller.Http("offline").GetStringAsync("http://orders"));
+        Assert.Equal(HttpRequestError.NameResolutionError, failure.HttpRequestError);
+        Assert.IsType<SocketException>(failure.InnerException);
+        Assert.Contains("no ready instance of http://orders", failure.Message);
     }
 
     [Theory, InlineData(false), InlineData(true)]

@@ -13,7 +13,7 @@ namespace Quorate.Integrations.Tests.Services;
 /// <summary>Runs instances and callers in the test's process. Each answers with its port and the Host header.</summary>
 internal sealed class ServiceHosts(string connectionString) : IAsyncDisposable
 {
-    public const string Registry = "service-registry:default";
+    public const string Registry = "service-registry:default:use-reserve";
 
     private readonly List<WebApplication> _apps = [];
 

@@ -17,7 +17,7 @@ internal sealed class ServiceApi(MemberClient member, DataRequestRunner runner)
         await foreach (var map in maps.ConfigureAwait(false))
         {
             await foreach (var entry in group.GetMap<string, byte[]>(map.Name).ReadAllAsync(cancellationToken).ConfigureAwait(false))
-                instances.Add(Describe(map.Name[ServiceRecord.MapPrefix.Length..], entry));
+                instances.Add(Describe(ServiceRecord.ScopeOf(map.Name), entry));
         }
         return instances;
     }
