@@ -104,12 +104,15 @@ public sealed class EnqueueTests : LetterHost
 
     [Fact]
     public Task A_repeated_call_with_a_chosen_id_enqueues_once_under_every_fault() =>
-        QuorateInMemory.RunWithFaultsAsync(static async cluster =>
-        {
-            var jobs = new QuorateJobs(cluster.Connect());
-            await cluster.RetryAsync(() => jobs.TryEnqueueAsync("7", Ada, Hour));
-            Assert.Equal(1, Assert.Single(await new QuorateJobs(cluster.ConnectWithoutFaults()).ListAsync()).Pending);
-        });
+        QuorateInMemory.RunWithFaultsAsync(
+            static async cluster =>
+            {
+                var jobs = new QuorateJobs(cluster.Connect());
+                await cluster.RetryAsync(() => jobs.TryEnqueueAsync("7", Ada, Hour));
+                Assert.Equal(1, Assert.Single(await new QuorateJobs(cluster.ConnectWithoutFaults()).ListAsync()).Pending);
+            },
+            static o => o.Combinations = (int)Amounts.Of(0, 20)
+        );
 
     [Fact, Trait("Tier", "Full")]
     public Task A_delayed_job_runs_and_ends_under_every_fault() =>
