@@ -13,7 +13,7 @@ public class PackageTests(PackageFeed feed)
     public void The_server_package_bundles_its_assemblies_and_depends_on_the_client()
     {
         Assert.DoesNotContain("warn", feed.PackOutput, StringComparison.OrdinalIgnoreCase);
-        Assert.Equal(9, Directory.GetFiles(feed.Folder).Length);
+        Assert.Equal(10, Directory.GetFiles(feed.Folder).Length);
         using var package = ZipFile.OpenRead(feed.FileOf("Quorate"));
         AssertAssemblies(package, ".Primitives", ".Protocols", ".Runtime", ".Storage", ".Transport", ".Typed", ".ZooKeeper", "");
         foreach (string file in new[] { "README.md", "CHANGELOG.md", "lib/net10.0/Quorate.xml" })
