@@ -41,8 +41,11 @@ public sealed class QuorateUnavailableException(string message, Exception? inner
     /// <inheritdoc/>
     public override bool IsTransient => true;
 
-    /// <summary>Gets whether no member has answered. Otherwise the members have refused the call for now.</summary>
+    /// <summary>Gets whether no member has answered in time.</summary>
     public bool IsOutage { get; internal init; }
+
+    /// <summary>Gets whether the members have refused the call for lack of memory or disk space.</summary>
+    public bool IsFull { get; internal init; }
 }
 
 /// <summary>

@@ -5,5 +5,8 @@ internal static class CapacityErrors
 {
     /// <summary>Both causes share one answer code, which older clients understand. A reason about memory already says what to do.</summary>
     public static QuorateUnavailableException Of(string reason) =>
-        new(reason.Contains("memory", StringComparison.Ordinal) ? reason : "The members' disks are full. Free disk space and try again.");
+        new(reason.Contains("memory", StringComparison.Ordinal) ? reason : "The members' disks are full. Free disk space and try again.")
+        {
+            IsFull = true,
+        };
 }

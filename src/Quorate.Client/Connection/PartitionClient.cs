@@ -254,7 +254,10 @@ internal sealed class PartitionClient
             )
                 + $"Last error: {(reason.Length > 0 ? reason : "no answer")}. A majority of the group's replicas must be running; "
                 + "\"quorate groups\" lists the members that hold them."
-        );
+        )
+        {
+            IsOutage = true,
+        };
     }
 
     private Exception Unrouted(GroupRoute route, string reason) =>

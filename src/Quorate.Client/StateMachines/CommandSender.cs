@@ -49,7 +49,7 @@ internal sealed class CommandSender(MachineCopy copy)
             }
             catch (Exception failure)
             {
-                if (commands is not [] && failure is QuorateUnavailableException { IsOutage: false })
+                if (commands is not [] && failure is QuorateUnavailableException { IsFull: true })
                     copy.NeedsSpace = true;
                 // Commands behind an outage would otherwise wait for one timeout per record.
                 if (commands is [] || failure is QuorateUnavailableException { IsOutage: true })

@@ -33,7 +33,7 @@ internal sealed class SnapshotWriter(MachineCopy copy, CopyRoster roster, Snapsh
         {
             await WorkAsync(store, isForced || needsSpace, token).ConfigureAwait(false);
         }
-        catch (QuorateUnavailableException full) when (!full.IsOutage)
+        catch (QuorateUnavailableException refusal) when (refusal.IsFull)
         {
             await FreeMemoryAsync(store, token).ConfigureAwait(false);
             throw;

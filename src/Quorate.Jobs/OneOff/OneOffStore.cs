@@ -72,7 +72,7 @@ internal sealed class OneOffStore(JobStore scope, string name)
             await Headroom.SetAsync(name, [], TimeSpan.FromSeconds(1), cancellationToken).ConfigureAwait(false);
             return true;
         }
-        catch (QuorateUnavailableException refusal) when (!refusal.IsOutage)
+        catch (QuorateUnavailableException refusal) when (refusal.IsFull)
         {
             return false;
         }

@@ -115,6 +115,7 @@ public sealed class MachineMemoryTests(ITestOutputHelper output)
             for (; count < 1000; count++)
                 await write(count);
         });
+        Assert.True(full.IsFull);
         Assert.Contains("memory", full.Message);
         return count;
     }
