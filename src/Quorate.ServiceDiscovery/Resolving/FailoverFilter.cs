@@ -11,10 +11,16 @@ namespace Quorate.ServiceDiscovery;
 /// Without them, every retry can reach the same dead instance: concurrent requests share the round-robin position, and a resilience handler
 /// that was added after service discovery retries the resolved address.
 /// </remarks>
-internal sealed class FailoverFilter(ServiceDirectory directory, IOptions<ServiceDiscoveryOptions> options, IServiceProvider services)
-    : IHttpMessageHandlerBuilderFilter,
-        IDisposable
+internal sealed class FailoverFilter(
+    ServiceDirectory directory,
+    IOptions<ServiceDiscoveryOptions> options,
+    TimeProvider time,
+    IServiceProvider services
+) : IHttpMessageHandlerBuilderFilter, IDisposable
 {
+    /// <summary>The name of a type from a package that this one does not depend on.</summary>
+    private const string ResilienceHandler = "Microsoft.Extensions.Http.Resilience.ResilienceHandler";
+
     private static readonly HttpRequestOptionsKey<Attempts> s_attempts = new("Quorate.ServiceDiscovery.Attempts");
     private static readonly HttpRequestOptionsKey<ResolvingHandler> s_sender = new("Quorate.ServiceDiscovery.Sender");
 
@@ -30,6 +36,8 @@ internal sealed class FailoverFilter(ServiceDirectory directory, IOptions<Servic
             builder.AdditionalHandlers.Insert(0, new MarkingHandler());
             builder.AdditionalHandlers.Add(new ResolvingHandler(_resolver));
             builder.AdditionalHandlers.Add(new FailoverHandler(directory, options.Value));
+            if (builder.AdditionalHandlers.Any(static one => one.GetType().FullName == ResilienceHandler))
+                builder.AdditionalHandlers.Add(new ReadAheadHandler(time));
         };
 
     public void Dispose()
@@ -76,6 +84,20 @@ internal sealed class FailoverFilter(ServiceDirectory directory, IOptions<Servic
             request.Options.TryGetValue(s_sender, out var sender)
                 ? sender.ContinueAsync(request, cancellationToken)
                 : throw new System.Diagnostics.UnreachableException();
+    }
+
+    /// <summary>Reads a resolved service's response within the attempt. <see cref="HttpClient"/> reads it too late for a retry.</summary>
+    private sealed class ReadAheadHandler(TimeProvider time) : DelegatingHandler
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            bool isResolved =
+                request.Options.TryGetValue(s_attempts, out var attempts) && request.RequestUri?.Authority != attempts.Service.Authority;
+            var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            if (isResolved && ReadAheadStream.AppliesTo(request, response))
+                await ReadAheadStream.ApplyAsync(response, time, cancellationToken).ConfigureAwait(false);
+            return response;
+        }
     }
 
     private sealed class FailoverHandler(ServiceDirectory directory, ServiceDiscoveryOptions options) : DelegatingHandler
