@@ -52,7 +52,7 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
     public long CheckpointTimestamp { get; private set; } = Stopwatch.GetTimestamp();
 
     /// <summary>Gets the recent checkpoints, for the comparison with stored snapshots.</summary>
-    public ConcurrentQueue<StateMachineSnapshot> Passed { get; } = new();
+    public ConcurrentQueue<(Guid Id, string Hash, string ValueHash)> Passed { get; } = new();
 
     /// <summary>Gets the bytes of the records since the checkpoint, plus a share for each command that was undone.</summary>
     public long TailBytes { get; private set; }
@@ -166,7 +166,7 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
         _object = Rebuild();
         TailBytes += (Checkpoint.Bytes.Length + _tail.Count) / 2 / UndosPerCheckpoint;
         if ((_repeats += _tail.Count) >= RepeatsPerBase)
-            TryRenewBase(verifies: false);
+            TryRenewBase(isCheckpoint: false, out _);
         if (_hasWarnedOfUndo || _base.Length < SlowUndoBytes)
             return;
         _hasWarnedOfUndo = true;
@@ -186,24 +186,28 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
 
     private void TakeCheckpoint(long position, Guid id)
     {
-        if (!TryRenewBase(verifies: true))
+        if (!TryRenewBase(isCheckpoint: true, out string? valueHash))
             return;
         (TailBytes, CheckpointTimestamp) = (0, Stopwatch.GetTimestamp());
         Checkpoint = new(new(position, id, _time, Version, _base.Length, Checkpoint.HashOf(_base), copyName), _base);
-        Passed.Enqueue(Checkpoint.Info);
+        Passed.Enqueue((id, Checkpoint.Info.Hash, valueHash ?? Checkpoint.Info.Hash));
         if (Passed.Count > 256)
             Passed.TryDequeue(out _);
     }
 
     /// <summary>Continues with the decoded state, so that this copy equals one that loads the snapshot, even in the order of a set.</summary>
-    private bool TryRenewBase(bool verifies)
+    private bool TryRenewBase(bool isCheckpoint, out string? valueHash)
     {
+        valueHash = null;
         try
         {
             long growth = Math.Min(TailBytes, Checkpoint.Bytes.Length) + 4096;
-            var bytes = type.State.Encode(_object, (int)Math.Min(Checkpoint.Bytes.Length + growth, Array.MaxLength));
+            int expected = (int)Math.Min(Checkpoint.Bytes.Length + growth, Array.MaxLength);
+            var bytes = type.State.Encode(_object, expected, repeatsValues: false, out bool sharesValues);
             object decoded = type.State.Decode(bytes.Span)!;
-            if (verifies && bytes.Length + TailBytes <= MaxVerifiedBytes)
+            if (isCheckpoint && sharesValues)
+                valueHash = type.State.HashByValue(decoded, expected);
+            if (isCheckpoint && bytes.Length + TailBytes <= MaxVerifiedBytes)
                 VerifyRepeatable(bytes);
             lock (_gate)
                 _object = decoded;

@@ -65,18 +65,20 @@ internal sealed class SnapshotComparer(MachineCopy copy, CopyRoster roster)
         + "the hosts sort strings differently (use StringComparer.Ordinal), or "
         + $"a rule has changed without a test of the context's Version. Correct that, and run `quorate state-machine repair {copy.Store.Arguments} --keep COPY`.";
 
-    /// <summary>A snapshot of an older class has other fields, so it is encoded again before it counts as different.</summary>
+    /// <summary>A snapshot may lack new fields or share other records, so it is encoded again before it counts as different.</summary>
     private async Task<bool> DiffersAsync(MachineState state, StateMachineSnapshot stored, CancellationToken token)
     {
-        if (state.Passed.FirstOrDefault(one => one.Id == stored.Id) is not { } own || own.Hash == stored.Hash)
+        if (state.Passed.FirstOrDefault(one => one.Id == stored.Id) is not { Hash: not null } own || own.Hash == stored.Hash)
             return false;
-        if (stored.Version == copy.Class.Version)
-            return true;
         if (await copy.Store.ReadAsync(stored, token).ConfigureAwait(false) is not { } snapshot)
             return false;
         try
         {
-            return Checkpoint.HashOf(copy.Class.State.Encode(copy.Class.State.Decode(snapshot.Bytes.Span))) != own.Hash;
+            var (codec, size) = (copy.Class.State, snapshot.Bytes.Length + 4096);
+            object? theirs = codec.Decode(snapshot.Bytes.Span);
+            if (stored.Version == copy.Class.Version && Checkpoint.HashOf(codec.Encode(theirs, size)) != stored.Hash)
+                return true; // this host sorts the items differently
+            return codec.HashByValue(theirs, size) != own.ValueHash;
         }
         catch (Exception unreadable) when (!MachineState.IsShortage(unreadable))
         {

@@ -126,8 +126,24 @@ public class DeploymentTests : MachineTest
             await old.ExecuteAsync(new Close("ada"));
             await old.CheckpointAsync();
         }
+        var late = await OpenAsync<LedgerWithFees>();
+        await old.DisposeAsync();
+        await late.ExecuteAsync(new Close("ada"));
+        await late.CheckpointAsync();
         await UntilComparedAsync();
         Assert.Null((await InfoAsync()).Mismatch);
+    }
+
+    [Fact]
+    public async Task A_shared_record_stays_one_object_when_a_new_version_adds_a_list_to_it()
+    {
+        var old = await OpenAsync<Shop<Order>>();
+        await OpenAsync<ShopWithNotes>();
+        await old.ExecuteAsync(new Close("ada"));
+        await old.CheckpointAsync();
+        await UntilComparedAsync();
+        Assert.Null((await InfoAsync()).Mismatch);
+        Assert.True((await OpenAsync<ShopWithNotes>()).QueryLocal(shop => shop.Orders[0].Notes == shop.Latest!.Notes));
     }
 
     [Fact]
@@ -156,6 +172,30 @@ public class DeploymentTests : MachineTest
     {
         public static Money Zero { get; } = new(0);
     }
+
+    private sealed record Order;
+
+    private sealed record OrderWithNotes
+    {
+        public List<string> Notes { get; } = [];
+    }
+
+    private class Shop<T>
+        where T : new()
+    {
+        public List<T> Orders { get; } = [];
+
+        public T? Latest { get; private set; }
+
+        public bool Apply(Close _)
+        {
+            Orders.Add(Latest = new());
+            return true;
+        }
+    }
+
+    [StateMachineVersion(2)]
+    private sealed class ShopWithNotes : Shop<OrderWithNotes>;
 
     private sealed class Entry;
 

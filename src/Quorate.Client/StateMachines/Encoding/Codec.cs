@@ -19,6 +19,9 @@ internal abstract class Codec(Type type)
     /// <summary>Gets whether nothing that a value refers to can change, so that it needs no copy.</summary>
     public bool IsImmutable { get; protected set; }
 
+    /// <summary>Gets whether this is an immutable record. Correct copies can differ in which equal ones they share.</summary>
+    public bool IsValue { get; protected set; }
+
     /// <summary>Gets whether a second reference to a value is written as the offset of the first.</summary>
     public bool HasIdentity { get; protected init; } = !type.IsValueType;
 
@@ -31,12 +34,22 @@ internal abstract class Codec(Type type)
     public static bool IsEmpty(in Utf8JsonReader json) =>
         json.TokenType is JsonTokenType.Null or JsonTokenType.False || json.ValueSpan.SequenceEqual("0"u8);
 
-    public ReadOnlyMemory<byte> Encode(object? value, int expectedBytes = 256)
+    public ReadOnlyMemory<byte> Encode(object? value, int expectedBytes = 256) => Encode(value, expectedBytes, repeatsValues: false, out _);
+
+    /// <summary>Returns a hash that does not depend on which immutable records are shared.</summary>
+    public string HashByValue(object? value, int expectedBytes) =>
+        Checkpoint.HashOf(Encode(value, expectedBytes, repeatsValues: true, out _));
+
+    public ReadOnlyMemory<byte> Encode(object? value, int expectedBytes, bool repeatsValues, out bool sharesValues)
     {
         (var bytes, s_scratch) = (s_scratch?.Capacity >= expectedBytes ? s_scratch : new(expectedBytes), null);
         bytes.ResetWrittenCount();
         using (var json = new Utf8JsonWriter(bytes, new() { SkipValidation = true, MaxDepth = MaxDepth }))
-            new GraphWriter(json).Write(this, value);
+        {
+            var graph = new GraphWriter(json, repeatsValues);
+            graph.Write(this, value);
+            sharesValues = graph.SharesValues;
+        }
         if (bytes.Capacity > MaxScratchBytes)
             return bytes.WrittenMemory;
         s_scratch = bytes;
@@ -77,7 +90,7 @@ internal abstract class Codec(Type type)
 }
 
 /// <summary>Writes one graph of objects.</summary>
-internal sealed class GraphWriter(Utf8JsonWriter json)
+internal sealed class GraphWriter(Utf8JsonWriter json, bool repeatsValues)
 {
     /// <summary>Most commands are a single object, which needs no dictionary.</summary>
     private (object? Value, long Offset) _first;
@@ -85,12 +98,22 @@ internal sealed class GraphWriter(Utf8JsonWriter json)
 
     public Utf8JsonWriter Json => json;
 
+    /// <summary>Gets whether an immutable record was written as an offset.</summary>
+    public bool SharesValues { get; private set; }
+
     public void Write(Codec codec, object? value)
     {
         if (value is null)
             json.WriteNullValue();
-        else if (codec.HasIdentity && (value == _first.Value ? _first.Offset : _offsets?.GetValueOrDefault(value)) is > 0 and var offset)
+        else if (
+            codec.HasIdentity
+            && (value == _first.Value ? _first.Offset : _offsets?.GetValueOrDefault(value)) is > 0 and var offset
+            && !(repeatsValues && codec.IsValue)
+        )
+        {
             json.WriteNumberValue(offset);
+            SharesValues |= codec.IsValue;
+        }
         else if (json.CurrentDepth < Codec.MaxDepth)
             codec.Write(this, value);
         else

@@ -18,9 +18,6 @@ internal sealed class ObjectCodec(Type type) : Codec(type)
     private readonly Dictionary<object, string> _constants = new(ReferenceEqualityComparer.Instance);
     private Field[] _fields = [];
 
-    /// <summary>Whether this is an immutable record. Correct copies can differ in which equal ones they share, so that is not stored.</summary>
-    private bool _isValue;
-
     public override IEnumerable<(string, Codec?)> Members =>
         [
             .. _fields.Select(static one => (Encoding.UTF8.GetString(one.Name), one.Codec)),
@@ -42,7 +39,7 @@ internal sealed class ObjectCodec(Type type) : Codec(type)
             _fields = [.. _fields, new(Encoding.UTF8.GetBytes(name), info, codecs.Get(info.FieldType, $"field \"{name}\" of {Type.Name}"))];
         }
         IsImmutable = _fields.All(field => field.Codec.IsImmutable && (field.Info.IsInitOnly || Type.IsValueType));
-        _isValue = IsImmutable && Type.GetMethod("op_Equality", [Type, Type]) is not null;
+        IsValue = IsImmutable && Type.GetMethod("op_Equality", [Type, Type]) is not null;
         if (!IsImmutable || Type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType != typeof(object))
             return;
         foreach (var info in FieldsWith(BindingFlags.Static))
@@ -60,8 +57,7 @@ internal sealed class ObjectCodec(Type type) : Codec(type)
             return;
         }
         graph.Json.WriteStartObject();
-        if (!_isValue)
-            graph.Remember(value);
+        graph.Remember(value);
         foreach (var field in _fields)
         {
             graph.Json.WritePropertyName(field.Name);
