@@ -166,8 +166,13 @@ public sealed class MisbehavingHostTests
         ProcessCluster.StartAsync(1, new ClusterOptions { ElectionTimeoutMs = 300, Settings = ["maxSessionTimeout=2min"] });
 
     /// <summary>Uses a host name, because resolving it needs a thread.</summary>
+    /// <summary>Selects the garbage collector without regions, because the default one can crash on a full heap (hosts.md §3).</summary>
     private static TestApplication Connect(ProcessCluster cluster) =>
-        new($"ConnectionStrings:quorate=localhost:{cluster[0].Port};sessionTimeout={SessionSeconds}s");
+        new(
+            new MisbehavingHost(),
+            [("DOTNET_GCName", "libclrgc.so")],
+            $"ConnectionStrings:quorate=localhost:{cluster[0].Port};sessionTimeout={SessionSeconds}s"
+        );
 
     /// <summary>Pings rarely, so that the runtime soon has nothing left to compile.</summary>
     private static TestApplication ConnectQuietly(ProcessCluster cluster) =>
