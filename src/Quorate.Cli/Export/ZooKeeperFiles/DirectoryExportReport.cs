@@ -45,6 +45,10 @@ internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree
         }
         Console.WriteLine($"exported {tree.NodeCount} znodes at zxid 0x{source.Position.Zxid:x} to {folder}");
         Console.WriteLine($"sessions: {tree.Sessions.Resumable} can reconnect, {SessionCount - tree.Sessions.Resumable} will expire");
+        if (SessionCount > tree.Sessions.Resumable)
+            Console.WriteLine(
+                "Their ephemeral nodes stay for one session timeout. Then restart applications that failed to register again."
+            );
         Console.WriteLine($"Only the user {Environment.UserName} can read the files. Change their owner if ZooKeeper runs as another one.");
         if (zooCfg.DataDir.Length == 0)
             Console.WriteLine("If ZooKeeper has a separate dataLogDir, move its version-2 away.");
