@@ -55,6 +55,18 @@ public class ChangeAgesTests
         }
     }
 
+    [Theory]
+    [InlineData(1, 10), InlineData(60_000, 0)]
+    public void Frequent_sweeps_get_the_exact_age_of_a_change_that_closely_follows_another(long sweepMillis, long expectedAge)
+    {
+        var ages = new ChangeAges();
+        ages.Observe(1, 100, sweepMillis);
+        ages.Observe(2, 101, sweepMillis);
+        ages.Observe(2, 111, sweepMillis);
+
+        Assert.Equal(expectedAge, ages.AgeOf(2));
+    }
+
     [Fact]
     public void Saved_ages_are_ignored_if_they_are_damaged_or_belong_to_another_directory()
     {

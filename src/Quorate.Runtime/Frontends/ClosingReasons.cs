@@ -16,6 +16,7 @@ internal static class ClosingReasons
         + "the cluster was restored from older data, or the client belongs to another cluster";
     public const string DiskFull = "the disk is full: new sessions are refused until space is freed";
     public const string UnknownSession = "its session is unknown: it expired or was closed";
+    public const string SessionTimedOut = "it sent nothing for its whole session timeout";
     public const string SessionRevoked = "its session was ended by an administrator";
     public const string WrongPassword = "the password of its session is wrong";
     public const string WrongUser = "the user does not exist or the password is wrong";

@@ -45,6 +45,12 @@ internal abstract class SessionConnection
 
     public bool Handshaking { get; internal set; }
 
+    /// <summary>
+    /// Gets whether the session may expire without a margin once this connection is closed (sessions.md §6.1). A ZooKeeper client stops
+    /// relying on its locks when it is disconnected, whereas a typed client relies on them until its timeout.
+    /// </summary>
+    public virtual bool ExpiresAtTimeout => false;
+
     /// <summary>Gets what administrators see of the client.</summary>
     public virtual Wire.ClientDescription Description => new("member", "", "", "");
 

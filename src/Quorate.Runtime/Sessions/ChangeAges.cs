@@ -56,11 +56,11 @@ internal sealed class ChangeAges
         return w.Written.ToArray();
     }
 
-    /// <summary>Advances the clock, and notes the applied zxid if it has changed.</summary>
-    public void Observe(long zxid, long clockMillis)
+    /// <summary>Advances the clock, and notes the applied zxid if it has changed. Frequent sweeps get equally frequent marks.</summary>
+    public void Observe(long zxid, long clockMillis, long sweepMillis = MarkMillis)
     {
         _nowMillis = clockMillis;
-        if (_marks is [.., var last] && (zxid <= last.Zxid || clockMillis - last.Millis < MarkMillis))
+        if (_marks is [.., var last] && (zxid <= last.Zxid || clockMillis - last.Millis < Math.Min(sweepMillis, MarkMillis)))
             return;
         _marks.Add((zxid, clockMillis));
         if (_marks.Count >= _thinAt)

@@ -135,6 +135,7 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
     /// </summary>
     private void SendReport(ReplicaId leader)
     {
+        var abandoned = clients.Abandoned.Collect();
         reports.BeginReport();
         int at = 0;
         for (int part = 0; part == 0 || at < reports.Count; part++)
@@ -144,6 +145,8 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
                 return;
             at = reports.WritePart(w, part, at);
             context.Idle.WriteOverdue(w);
+            if (at == reports.Count)
+                context.Idle.WriteAbandoned(w, abandoned);
             context.Mesh.End(leader);
         }
         ReportedUpTo = context.NowMicros;

@@ -7,7 +7,8 @@ internal sealed class LeaderExpiry(
     MemberStreams streams,
     KeepAliveReports reports,
     SessionProposals proposals,
-    RecoveryHoldBack holdBack
+    RecoveryHoldBack holdBack,
+    AbandonedSessions abandoned
 )
 {
     /// <summary>The number of sessions from which the leader omits the checks that cannot find an expired session.</summary>
@@ -36,6 +37,8 @@ internal sealed class LeaderExpiry(
     }
 
     public void OnEpochApplied() => _epochProposed = false;
+
+    public void OnAbandoned() => _nextCheck = 0;
 
     /// <summary>
     /// Notes when the last other member leaves. If it is cut off, it serves its clients until its permission ends (sessions.md §6.1).
@@ -83,7 +86,7 @@ internal sealed class LeaderExpiry(
             prepare.PrepareEpoch(context.WallMillis, proposals.BeginCommand());
             budget -= proposals.ProposeCommand();
         }
-        if (context.NowMicros >= _nextCheck)
+        if (abandoned.Collect().Count > 0 || context.NowMicros >= _nextCheck)
             ExpireSilent(ref budget);
         if (prepare.IsEnding)
             return;
@@ -98,17 +101,18 @@ internal sealed class LeaderExpiry(
         _nextCheck = context.NowMicros + 4 * context.Options.HeartbeatMicros;
         reports.RenewAsLeader();
         context.Idle.EndOwnOverdue();
-        long extra = 2 * streams.LongestServing;
+        long extra = ExpiryMargin.For(streams.LongestServing);
         long aloneSince = context.Configuration.Members.Length == 1 ? _othersServeUntil : Instant.Never;
         Mutants.Swap(Mutant.ExpireWithoutExtraSpan, ref extra, -1_000_000);
-        // A session that is opened or attached after this check lives for at least the extra time, whatever its timeout.
+        // A session that is opened or attached after this check lives for at least the extra time, unless it is abandoned.
         bool mayOmitChecks = context.Table is { Sessions.Count: >= ManySessions, HoldBack: null } && aloneSince == Instant.Never;
         long untilFirstExpiry = mayOmitChecks ? extra : 0;
         foreach (var s in context.Table.Sessions)
         {
             if (!proposals.Fits(budget))
                 return;
-            long remaining = holdBack.TimeoutOf(s) + (s.TouchedAt >= aloneSince ? 0 : extra) - (context.ExpiryMicros - s.TouchedAt);
+            long margin = s.TouchedAt >= aloneSince ? 0 : ExpiryMargin.NeededBy(s, extra, context.AllRenewedAt);
+            long remaining = holdBack.TimeoutOf(s) + margin - (context.ExpiryMicros - s.TouchedAt);
             untilFirstExpiry = Math.Min(untilFirstExpiry, remaining);
             if (remaining >= 0)
                 continue;

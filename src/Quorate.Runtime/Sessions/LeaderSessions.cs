@@ -135,7 +135,8 @@ internal sealed class LeaderSessions(
         bool processed = true;
         for (int i = 0; i < count; i++)
             processed &= TryProcess(stream, KeepAlive.Read(ref r), report);
-        context.Idle.ReadOverdue(from.Id, ref r);
+        if (context.Idle.ReadOverdue(from.Id, ref r))
+            expiry.OnAbandoned();
         RecordFrame(stream, from, report.Frame);
         Rules.Reached(Rule.OldReportNotEchoed, from.Old);
         bool old = from.Old;

@@ -122,8 +122,8 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     private bool IsFitToServe() => context.IsConfigured && AppliedRecently() && holdBack.AdmitsClients() && !context.Veto.IsActive;
 
     /// <summary>
-    /// Disconnects clients whose sessions could expire during the silence. A session expires its timeout plus twice ServeWithoutLeader
-    /// after the last keep-alive that the leader received, and its client must know before then.
+    /// Disconnects clients whose sessions could expire during the silence. A session expires its timeout plus the
+    /// <see cref="ExpiryMargin"/> after the last keep-alive that the leader received, and its client must know before then.
     /// </summary>
     private void DisconnectEndangered()
     {

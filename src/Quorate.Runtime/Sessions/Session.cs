@@ -23,6 +23,12 @@ internal sealed class Session
     /// <summary>The last keep-alive here, on the clock of <see cref="IdleSessions"/>, or null if unknown. Not replicated.</summary>
     internal long? IdleSince;
 
+    /// <summary>Whether this member's <see cref="AbandonedSessions"/> times the current attachment. Not replicated.</summary>
+    internal bool IsTimedHere;
+
+    /// <summary>Whether the current attachment is known to have timed out, and its connection to be closed. Not replicated.</summary>
+    internal bool IsAbandoned;
+
     /// <summary>Whether this replica has applied the session's opening, and none of its writes. Not replicated.</summary>
     internal bool HasOnlyRead;
 

@@ -117,6 +117,7 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
     public void MoveSession(Session session, in Attachment attached, int timeout, SessionConnection? connection)
     {
         _table.Attach(session, attached, timeout);
+        session.IsTimedHere = session.IsAbandoned = false;
         var older = clients.ConnectionOf(session.Id);
         Rules.Reached(Rule.SessionMoved, older is not null);
         session.TouchedAt = context.ExpiryMicros;

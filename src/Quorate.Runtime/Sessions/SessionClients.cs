@@ -16,6 +16,7 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
     private bool _isRefusing;
 
     public IReadOnlyList<SessionConnection> Live => _live;
+    public AbandonedSessions Abandoned => field ??= new(context, this);
 
     /// <summary>Gets or sets a value indicating whether a client has made a request since this was last cleared.</summary>
     public bool HasNewRequests
@@ -110,6 +111,7 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
         connection.Session = session.Id;
         connection.TimeoutMillis = session.TimeoutMillis;
         _attached[session.Id] = connection;
+        Abandoned.OnAttached(session, connection);
         Span<byte> password = stackalloc byte[16];
         BinaryPrimitives.WriteUInt128LittleEndian(password, session.Locks.Length > 0 ? connection.Secret : session.Password);
         connection.OnHandshake(

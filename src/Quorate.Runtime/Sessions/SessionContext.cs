@@ -83,11 +83,15 @@ internal sealed class SessionContext(
     /// <summary>Gets a value indicating whether the group tolerates Byzantine members, so that one member alone is not trusted.</summary>
     public bool NeedsWitnesses => QuorumSystem.Witnesses(Configuration) > 1;
 
+    /// <summary>Gets the time at which a leader must wake for TTL nodes. It matters if sweeps are more frequent than heartbeats.</summary>
+    public long NextSweepWake =>
+        Status.Leader == self && Sweeping is { HasAgingData: true } ? NowMicros + options.SweepMicros : Instant.Never;
+
     /// <summary>Notes how far this replica has applied, while any data expires by its age.</summary>
     public void ObserveAges()
     {
         if (Sweeping is { HasAgingData: true })
-            Ages.Observe(Table.Zxid, ClockMillis);
+            Ages.Observe(Table.Zxid, ClockMillis, options.SweepMicros / Instant.MicrosPerMilli);
     }
 
     public bool IsOwn(in StreamPosition position) => position.Directory == origin.Directory && position.Run == origin.Run;

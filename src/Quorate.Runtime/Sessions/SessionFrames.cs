@@ -136,7 +136,7 @@ internal struct KeepAliveReport
     public long Number;
     public long Applied;
 
-    /// <summary>How long the sender serves after its last proof. Expiry waits for twice the largest value (sessions.md §6.1).</summary>
+    /// <summary>How long the sender serves after its last proof. The largest value sets the <see cref="ExpiryMargin"/>.</summary>
     public long ServeMicros;
     public bool LowSpace;
 

@@ -60,13 +60,13 @@ internal sealed class SessionHost : ISessions, IReplicaState
         _vouching = new SessionVouching(_context, _clients, _proposals);
         _applier = new SessionApplier(_context, _window, _clients, _vouching);
 
-        _expiry = new LeaderExpiry(_context, _prepare, _streams, _reports, _proposals, _holdBack);
+        _expiry = new LeaderExpiry(_context, _prepare, _streams, _reports, _proposals, _holdBack, _clients.Abandoned);
         _leader = new LeaderSessions(_context, _prepare, _window, _streams, _reports, _proposals, _expiry);
         _follower = new FollowerStream(_context, _window, _clients, _reports);
 
         var atApply = SessionPrepare.For(_context, endSlice: 0);
         var settings = new OrderedSettings(_context, atApply, _streams, _proposals);
-        var voting = new SilenceVoting(_context, _streams, _proposals, _holdBack, _applier);
+        var voting = new SilenceVoting(_context, _streams, _proposals, _holdBack, _applier, _clients.Abandoned);
         _ordered = new OrderedSessions(_context, atApply, _window, _proposals, _applier, settings, voting, _vouching);
         _pulses = new PulseExchange(_context, _reports, _streams, settings, _vouching);
         _entries = new EntryDispatcher(_context, _prepare, _applier, _ordered, _leader, _expiry, _holdBack, _syncs);
@@ -333,7 +333,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
             if (_proposals.IsTurnFull)
                 return Now.Micros;
             long wake = Math.Min(
-                _gate.NextWake,
+                Math.Min(_gate.NextWake, _context.NextSweepWake),
                 OrdersRequests ? _pulses.NextPulse
                     : _prepare.IsOpen ? _leader.NextWake
                     : Instant.Never

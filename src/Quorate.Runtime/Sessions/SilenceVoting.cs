@@ -12,7 +12,8 @@ internal sealed class SilenceVoting(
     MemberStreams streams,
     SessionProposals proposals,
     RecoveryHoldBack holdBack,
-    SessionApplier applier
+    SessionApplier applier,
+    AbandonedSessions abandoned
 )
 {
     private const int VoteBytes = 2 + 8;
@@ -28,11 +29,11 @@ internal sealed class SilenceVoting(
     public void ProposeVotes(ref long budget)
     {
         long now = context.NowMicros;
-        if (now < _nextCheck)
+        if (abandoned.Collect().Count == 0 && now < _nextCheck)
             return;
         _nextCheck = now + 4 * context.Options.HeartbeatMicros;
         context.Idle.EndOwnOverdue();
-        long extra = context.Configuration.Members.Length == 1 ? 0 : 2 * streams.LongestServing;
+        long extra = context.Configuration.Members.Length == 1 ? 0 : ExpiryMargin.For(streams.LongestServing);
         foreach (var s in _table.Sessions)
         {
             if (!proposals.Fits(budget))
@@ -41,7 +42,8 @@ internal sealed class SilenceVoting(
             // from different periods of silence could add up to a quorum.
             long held = s.Attached.Member == context.Self.Value ? 0 : context.Status.MayBeHeldBack;
             Mutants.Swap(Mutant.PbftSilentInTurn, ref held, 0);
-            bool silent = context.ExpiryMicros - s.TouchedAt > holdBack.TimeoutOf(s) + extra + held;
+            long margin = ExpiryMargin.NeededBy(s, extra, context.AllRenewedAt);
+            bool silent = context.ExpiryMicros - s.TouchedAt > holdBack.TimeoutOf(s) + margin + held;
             bool voted = _votedAt.TryGetValue(s.Id, out long at);
             if (silent ? voted && now - at < s.TimeoutMillis * Instant.MicrosPerMilli / 4 : !voted)
                 continue;

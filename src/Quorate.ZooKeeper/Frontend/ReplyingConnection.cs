@@ -14,6 +14,8 @@ internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connectio
 
     private LongAnswer? _firstLong;
 
+    public sealed override bool ExpiresAtTimeout => true;
+
     internal ZooKeeperFrontend Frontend { get; } = frontend;
     internal ConnectionMetrics Metrics { get; } = new(now);
     internal string Certificate => _connection.Certificate;

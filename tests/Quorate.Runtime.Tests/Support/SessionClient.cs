@@ -15,6 +15,8 @@ internal sealed class SessionClient : SessionConnection
     public byte[] Password { get; private set; } = [];
     public bool IsAttached => Verdict == AttachStatus.Attached && DisconnectReason is null;
     public bool IsSilent => Received.Count == 0;
+    public bool IsZooKeeper { get; set; }
+    public override bool ExpiresAtTimeout => IsZooKeeper;
 
     public static SessionClient Open(ISessions sessions, int timeoutMillis = 4000)
     {
