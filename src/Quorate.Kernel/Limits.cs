@@ -9,7 +9,7 @@ internal static class Limits
     /// <summary>Maximum size of a log entry in bytes, including its session header, unless LargeEntryBytes applies.</summary>
     public const int MaxEntryBytes = 4 * 1024 * 1024;
 
-    /// <summary>Maximum size of a log entry in a cluster that was formed with jute.maxbuffer above LargestRequestBytes.</summary>
+    /// <summary>Maximum size of a log entry in a cluster whose members all have jute.maxbuffer above LargestRequestBytes.</summary>
     public const int LargeEntryBytes = MaxJuteBufferBytes + (MaxEntryBytes - LargestRequestBytes);
 
     /// <summary>Size of a journal segment in bytes (storage.md §1.1).</summary>

@@ -17,6 +17,7 @@ internal sealed partial class Member : IMeshHandler
         _links?.OnLinkUp(peer);
         _otherClusters?.OnLinkUp(peer);
         _facts?.OnLinkUp(peer, directory, run); // before the root, because its directory facts decide whether the rest is trusted
+        EntryLimit?.OnFacts(); // they may have arrived before the link came up
         Progress?.OnLinkUp(peer);
         _bootstrap?.OnLinkUp(peer, directory);
         _kind.OnLinkUp(_now, peer, directory, run);
@@ -49,6 +50,7 @@ internal sealed partial class Member : IMeshHandler
                     return true;
                 _facts.AnnounceNeed(from.Id, RunsOnOlderCopy(from.Id) ? _kind.DescribeNeedOf(from.Id) : null);
                 _memory?.OnReport(from.Id, fact.Memory, fact.FullGroups);
+                EntryLimit?.OnFacts();
                 _kind.OnFacts(from.Id, fact);
                 return true;
             case FrameKind.JournalProgress when _peerDirectories is not null:
@@ -71,6 +73,7 @@ internal sealed partial class Member : IMeshHandler
                 return true;
             Reconfigurer.OnAnnounced(from.Id);
             _joiners!.OnAnnounced(from.Id);
+            Facts.AnnounceJoinAdvice(from.Id, _joiners.IsWaiting(from.Id) ? _editedLines?.Advice() : null);
         }
         return _bootstrap!.OnFrame(from, body, _kind.Configuration);
     }

@@ -34,6 +34,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     private OtherClusters? _otherClusters;
     private DuplicateDetector? _duplicates;
     private WaitingJoiners? _joiners;
+    private EditedServerLines? _editedLines;
     private Health.PeerLinks? _links;
     private Instant _now;
     private long _wakeAsked;
@@ -114,17 +115,24 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     /// <summary>Describes members that wait to be added, older copies, refused processes, missing links and missing voters.</summary>
     public IEnumerable<string> MembershipWarnings() =>
-        _bootstrap?.NotAdmitted is { } waiting ? [waiting]
+        _bootstrap?.NotAdmitted is { } waiting ? [JoinAdvice ?? waiting]
         : _bootstrap is not null && Formed
             ?
             [
                 .. OlderCopyText.Warnings(this),
                 .. _duplicates!.Warnings(),
-                .. _joiners!.Warnings(),
+                .. _joiners!.Warnings(_editedLines?.Advice()),
+                .. EntryLimit?.Warnings() ?? [],
                 .. Links.Warnings(),
                 .. Managed?.Autopilot.Target.Warnings() ?? [],
             ]
         : [];
+
+    private string? JoinAdvice =>
+        _options.Members.Where(m => Mesh.IsUp(m.Id)).Select(m => Facts.Of(m.Id)?.JoinAdvice).OfType<string>().FirstOrDefault();
+
+    /// <summary>Gets the agreement on large log entries, or <see langword="null"/> if the protocol has none.</summary>
+    public EntryLimit? EntryLimit { get; private set; }
 
     /// <summary>Gets the root's replica, or <see langword="null"/> before bootstrap.</summary>
     public ReplicaHost? Host => _kind.Host;
@@ -168,8 +176,9 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             throw new StorageRefusal(other);
         if (_wasFormed && stored is not null && RequestLimit.Validate(stored, _options) is { } limit)
             throw new StorageRefusal(limit);
-        if (_options.LargeRequests)
-            _store.UseRules(Since.LargeRequests); // older releases cannot read its bootstrap record
+        if (_options.Windows.Shrinks && _kind is SessionMember)
+            EntryLimit = new EntryLimit(this);
+        ProtectRecord(stored);
         var recorded = _wasFormed ? _kind.Recorded(_store, stored) : null;
         var place = LocalEndpoint.Of(_options.Storage, _options.ListedAddress, _options.PeerAddress, recorded);
         ulong cluster = _wasFormed ? identity.ClusterId : _kind.UnformedCluster;
@@ -203,6 +212,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         _otherClusters = new OtherClusters(this, _bootstrap, _kind as SessionMember, _wasFormed);
         _duplicates = new DuplicateDetector(this, _wasFormed);
         _joiners = new WaitingJoiners(this);
+        _editedLines = _kind is SessionMember ? new EditedServerLines(this, _joiners) : null;
         _links = new Health.PeerLinks(this, _otherClusters, _kind as SessionMember);
         _bootstrap.Start(stored, _wasFormed, _options.Group?.Formed);
         if (_unsaved is { } unsaved)
@@ -273,9 +283,12 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             _duplicates?.Poll();
             _kind.BeginTurn(now);
             _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest, _kind.Reported, _kind.HasConflict);
+            if (_unsaved is null && EntryLimit?.Poll(_bootstrap!) is { } tooLow)
+                _unsaved = new DiskException(DiskFailure.Broken, tooLow);
             if (_unsaved is not null)
-                return Instant.Never; // an older copy
+                return Instant.Never; // an older copy, or a request limit that is too low
             _kind.Poll(now);
+            _editedLines?.Poll(_bootstrap!.Formed!.Configuration);
             _memory?.Poll(now);
         }
         _kind.PollClients(now);
@@ -348,6 +361,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         try
         {
             _store!.Identity.Save(clusterId, list, formed);
+            ProtectRecord(BootstrapRecord.Decode(list));
             return true;
         }
         catch (Exception no) when (no is DiskException or StorageRefusal)
@@ -356,6 +370,13 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             Notes.Log(LogEvent.DiskFailed, 3, $"the identity file could not be written: {no.Message}; this member stops");
             return false;
         }
+    }
+
+    /// <summary>Makes releases that cannot read the record refuse the directory.</summary>
+    private void ProtectRecord(BootstrapRecord? record)
+    {
+        if (record is { LargeRequests: true })
+            _store!.UseRules(Since.LargeRequests);
     }
 
     private void BeginWhenFormed()

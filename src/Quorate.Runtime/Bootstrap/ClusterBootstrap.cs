@@ -226,6 +226,16 @@ internal sealed class ClusterBootstrap(
             Complete(NextOffer(Configure([new ConfiguredMember(_self, ownDirectory, true, _listed[0].Address)])));
     }
 
+    /// <summary>Records that the formed cluster uses large log entries from now on. The cluster id does not depend on that.</summary>
+    public void UseLargeRequests()
+    {
+        var raised = Formed! with { LargeRequests = true };
+        if (!store.Save(raised.ClusterId, raised.Encode(), true))
+            return;
+        Formed = raised;
+        eventLog.Log(LogEvent.Setting, 1, $"the cluster now uses {RequestLimit.Describe(isLarge: true)}");
+    }
+
     public void OnLinkUp(ReplicaId peer, ulong directory)
     {
         ref var h = ref _peers[peer.Value];

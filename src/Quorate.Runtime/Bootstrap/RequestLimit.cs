@@ -2,7 +2,7 @@ namespace Quorate.Runtime.Bootstrap;
 
 /// <summary>
 /// Derives the size of log entries from jute.maxbuffer. Every member must accept the entries of every leader, and reserve journal space for
-/// the others' write windows, so a cluster chooses between the usual and the large size when it forms.
+/// the others' write windows, so the whole cluster uses either the usual or the large size (<see cref="EntryLimit"/>).
 /// </summary>
 internal static class RequestLimit
 {
@@ -15,10 +15,10 @@ internal static class RequestLimit
     /// <summary>Describes the values of jute.maxbuffer that a cluster of this kind accepts.</summary>
     public static string Describe(bool isLarge) => $"jute.maxbuffer {(isLarge ? "above" : "of at most")} {Limits.LargestRequestBytes}";
 
-    /// <summary>Returns an error message if a member's limit does not fit its cluster, or <see langword="null"/>.</summary>
+    /// <summary>Returns an error message if a member's limit is too low for its cluster, or <see langword="null"/>.</summary>
     public static string? Validate(BootstrapRecord cluster, MemberOptions member) =>
-        cluster.LargeRequests == member.LargeRequests
+        !cluster.LargeRequests || member.LargeRequests
             ? null
-            : $"jute.maxbuffer: the cluster was formed with {Describe(cluster.LargeRequests)}, and every member needs such a value. "
-                + "Change this member's value, or restore a backup into a new cluster";
+            : $"jute.maxbuffer: the cluster has run with {Describe(isLarge: true)}, so every member needs such a value. "
+                + "Raise this member's value, or restore a backup into a new cluster";
 }

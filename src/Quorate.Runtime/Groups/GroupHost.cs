@@ -372,6 +372,7 @@ internal sealed partial class GroupHost
             CheckInvariants = options.Sessions.CheckInvariants || options.CheckInvariants,
             HeartbeatMicros = HeartbeatMicros,
             TotalWindowBytes = options.Windows.TotalBytes,
+            EntryLimit = _member.EntryLimit,
         };
         ulong directory = store.DirectoryOf(assignment.Partition);
         var sessions = new SessionHost(options.Self, directory, store.Identity.Run, settings, machine, frames, _io.Seed, notes)

@@ -86,6 +86,9 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     /// <summary>Gets a value indicating whether no other directory can take over a member's id (joining.md §4.1).</summary>
     public bool KeepsDirectories { get; init; }
 
+    /// <summary>Gets the server lines that this member was started with.</summary>
+    public IReadOnlyList<ServerLine> Servers { get; init; } = [];
+
     /// <summary>Gets the rules levels of the members. Only the root needs them.</summary>
     public RulesMonitor? Levels { get; init; }
 
@@ -151,7 +154,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         }
         var next = change switch
         {
-            MembershipChange.Add => present.With(new ConfiguredMember(id, _linked[id.Value], false, address)),
+            MembershipChange.Add => WithLearner(new ConfiguredMember(id, _linked[id.Value], false, address)),
             MembershipChange.Remove => present.Without(id),
             MembershipChange.Keep => present,
             _ => present.With(present.Find(id)! with { Voter = true, Returning = false }),
@@ -161,6 +164,26 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         else
             ProposeAsked(next, answer);
     }
+
+    /// <summary>Adds a learner, with its server line if this member's file has one, so that /zookeeper/config matches the file.</summary>
+    private ClusterConfiguration WithLearner(ConfiguredMember learner)
+    {
+        var present = sessions.Configuration;
+        var line = Servers.FirstOrDefault(s => s.MemberId == learner.Id && s.DialedAddress == learner.Address);
+        var next = present.With(learner with { Server = line });
+        return present.HasServerLines && Bootstrap.ServerAgreement.ValidateSize(next) is null ? next : present.With(learner);
+    }
+
+    /// <summary>Explains why the cluster cannot take the new members of a configuration, or returns <see langword="null"/>.</summary>
+    public string? ValidateAdditions(ClusterConfiguration next)
+    {
+        for (int count = sessions.Configuration.Members.Length + 1; count <= next.Members.Length; count++)
+            if (ValidateGrowth(count) is { } tooMany)
+                return tooMany;
+        return LacksAddress && next.Members.Any(m => sessions.Configuration.Find(m.Id) is null) ? WithoutAddress(sessions.Self) : null;
+    }
+
+    private bool LacksAddress => ownAddress.Length == 0 && sessions.Configuration.Find(sessions.Self)?.Server is null;
 
     /// <summary>Explains why a change would be refused now, or returns <see langword="null"/>.</summary>
     public ChangeError? Validate(MembershipChange change, ReplicaId id, string address) =>
@@ -208,9 +231,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
             MembershipChange.Add when member is not null => $"member {id.Value} is in the configuration already",
             MembershipChange.Add when ValidateGrowth(present.Members.Length + 1) is { } tooMany => tooMany,
             MembershipChange.Add when address.Length == 0 => "an address HOST:PORT is needed",
-            MembershipChange.Add when ownAddress.Length == 0 && present.Find(sessions.Self)?.Server is null => WithoutAddress(
-                sessions.Self
-            ),
+            MembershipChange.Add when LacksAddress => WithoutAddress(sessions.Self),
             MembershipChange.Add when Array.Find(present.Members, m => m.Address == address) is { } other =>
                 $"{address} is the address of member {other.Id.Value}",
             MembershipChange.Remove or MembershipChange.Keep when member is null => $"member {id.Value} is not in the configuration",

@@ -40,6 +40,9 @@ internal readonly record struct PeerFact(
     /// </summary>
     public string? Need { get; init; }
 
+    /// <summary>Gets the advice of <see cref="EditedServerLines"/> for a receiver that waits to join, or null.</summary>
+    public string? JoinAdvice { get; init; }
+
     /// <summary>Gets the facts of a member of a register group.</summary>
     public RegisterFacts? Registers { get; init; }
 
@@ -104,6 +107,12 @@ internal static class MemberFeatures
     /// <summary>A member of a register group, which has no rules levels, reads the frames of <see cref="JournalProgress"/>.</summary>
     public const ulong RegisterProgress = 1UL << 32;
 
+    /// <summary>The member runs with a jute.maxbuffer that allows large log entries.</summary>
+    public const ulong AcceptsLargeEntries = 1UL << 33;
+
+    /// <summary>The member has stored that its cluster uses large log entries.</summary>
+    public const ulong UsesLargeEntries = 1UL << 34;
+
     /// <summary>The features of all rules levels that this release implements.</summary>
     public const ulong AllRules = (FirstLevel << (int)RulesLevel.Latest) - FirstLevel;
 
@@ -121,6 +130,7 @@ internal static class MemberFeatures
 internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 {
     private const int MaxTextBytes = 256;
+    private const int MaxAdviceBytes = 8192;
     private const int MaxLabelsBytes = Labels.MaxCount * 2 * (Labels.MaxChars + 1);
     private readonly PeerFact?[] _facts = new PeerFact?[256];
     private readonly bool[] _received = new bool[256]; // since its link came up
@@ -128,6 +138,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     private readonly ulong[] _early = new ulong[256]; // the directory whose facts arrived before its link came up, or 0
     private readonly bool[] _knowsFeatures = new bool[256]; // of the process that its link leads to
     private readonly string?[] _needs = new string?[256];
+    private readonly string?[] _joinAdvice = new string?[256];
     private PeerFact _own = own;
 
     private enum Tag : byte
@@ -177,6 +188,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         IsBehind = 48,
         Managed = 49,
         StopStage = 56,
+        JoinAdvice = 60,
     }
 
     /// <summary>Derives the nonce of a process that starts now.</summary>
@@ -247,6 +259,15 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         if (need == _needs[peer.Value])
             return;
         _needs[peer.Value] = need;
+        Announce(peer);
+    }
+
+    /// <summary>Sets the <see cref="PeerFact.JoinAdvice"/> for one peer.</summary>
+    public void AnnounceJoinAdvice(ReplicaId peer, string? advice)
+    {
+        if (advice == _joinAdvice[peer.Value])
+            return;
+        _joinAdvice[peer.Value] = advice;
         Announce(peer);
     }
 
@@ -351,6 +372,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             Tag.Autopilot => fact with { Autopilot = Text(ref r) },
             Tag.Managed => fact with { Managed = Joining.ManagedFact.Read(ref r) },
             Tag.Need => fact with { Need = Text(ref r) },
+            Tag.JoinAdvice when r.Remaining <= MaxAdviceBytes => fact with { JoinAdvice = Sanitize(r.Bytes(r.Remaining)) },
             _ => ReadDirectory(fact, tag, ref r),
         };
 
@@ -376,6 +398,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             Write(w, Tag.IsDuplicate, 1);
         if (_needs[peer.Value] is { } need)
             Write(w, Tag.Need, need);
+        if (_joinAdvice[peer.Value] is { } advice)
+            Write(w, Tag.JoinAdvice, advice);
     }
 
     /// <summary>Reads a fact about data directories. Any other tag leaves the facts unchanged.</summary>

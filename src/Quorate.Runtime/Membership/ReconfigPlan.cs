@@ -1,13 +1,12 @@
 namespace Quorate.Runtime.Membership;
 
 /// <summary>
-/// Translates a reconfig into the next configuration (zookeeper.md §2.8). A plan never gives a vote: a new participant is a returning
+/// Translates a reconfig into the wanted configuration (zookeeper.md §2.8). A plan never gives a vote: a new participant is a returning
 /// learner, which <see cref="Membership"/> promotes once it has caught up.
 /// </summary>
 internal sealed class ReconfigPlan
 {
     private readonly ClusterConfiguration _present;
-    private readonly List<ReplicaId> _changed = [];
 
     /// <param name="index">The log index of <paramref name="present"/>.</param>
     public ReconfigPlan(ReconfigRequest request, ClusterConfiguration present, long index)
@@ -20,21 +19,45 @@ internal sealed class ReconfigPlan
             Refusal = new(ReconfigOutcome.Unsupported, "this server is standalone, so it has no quorum port");
         else if (request.FromVersion != -1 && request.FromVersion != version)
             Refusal = new(ReconfigOutcome.BadVersion, $"the configuration has version {version:x}, not {request.FromVersion:x}");
-        else if ((Apply(request) ?? Validate()) is { } error)
+        else if (Apply(request) is { } error)
             Refusal = new(ReconfigOutcome.Invalid, error);
-        else if (Next != present)
-            Next = new ClusterConfiguration(Next.Members) { Version = present.HasServerLines ? present.NextVersion : new(index, 1) };
-        if (Refusal is null && Next.Members.Length >= present.Members.Length && Bootstrap.ServerAgreement.ValidateSize(Next) is { } size)
-            Refusal = new(ReconfigOutcome.Invalid, size);
+        Next = new ClusterConfiguration(Next.Members) { Version = present.HasServerLines ? present.NextVersion : new(index, 1) };
+        if (Refusal is null && Validate(Next) is { } invalid)
+            Refusal = new(ReconfigOutcome.Invalid, invalid);
     }
 
     public ReconfigResult? Refusal { get; }
 
-    /// <summary>Gets the next configuration. It is the same object as the present one if the request changes nothing.</summary>
+    /// <summary>Gets the wanted configuration. As in ZooKeeper, it has the next version even if the request changes nothing.</summary>
     public ClusterConfiguration Next { get; private set; }
 
-    /// <summary>Gets the member that is added, is removed or changes its role, if there is one.</summary>
-    public ReplicaId Changed => _changed.Count > 0 ? _changed[0] : ReplicaId.None;
+    /// <summary>Gets the servers that are added or become participants.</summary>
+    public ConfiguredMember[] Joining =>
+        Array.FindAll(Next.Members, m => _present.Find(m.Id) is not { } old || (IsParticipant(m) && !IsParticipant(old)));
+
+    /// <summary>Gets the servers that are removed.</summary>
+    public ConfiguredMember[] Leaving => Array.FindAll(_present.Members, m => Next.Find(m.Id) is null);
+
+    /// <summary>Gets the voters that are removed or become observers.</summary>
+    public ConfiguredMember[] LosingVotes => Array.FindAll(_present.Members, m => m.Voter && Next.Find(m.Id) is not { Voter: true });
+
+    public static bool IsParticipant(ConfiguredMember member) => member.Voter || member.Returning;
+
+    /// <summary>Returns the configuration in which only the specified servers have changed.</summary>
+    public ClusterConfiguration StepFor(params ConfiguredMember[] servers)
+    {
+        bool Changes(ConfiguredMember m) => Array.Exists(servers, server => server.Id == m.Id);
+        return new(_present.Members.Where(m => !Changes(m)).Concat(Next.Members.Where(Changes))) { Version = Next.Version };
+    }
+
+    /// <summary>Returns why the wanted configuration or a step toward it is impossible, or <see langword="null"/>.</summary>
+    public string? Validate(ClusterConfiguration next) =>
+        !next.Members.Any(IsParticipant) ? "no participant would remain"
+        : next.Members.Count(IsParticipant) > Limits.MaxVoters && Joining.Any(IsParticipant)
+            ? $"at most {Limits.MaxVoters} servers may be participants"
+        : next.Members.DistinctBy(static m => m.Address).Count() < next.Members.Length ? "two servers would have the same address"
+        : Leaving.Length == 0 || Joining.Length > 0 ? Bootstrap.ServerAgreement.ValidateSize(next)
+        : null;
 
     private static string[] Split(string list) => list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
@@ -53,7 +76,10 @@ internal sealed class ReconfigPlan
         var joining = Split(request.Joining);
         var leaving = Split(request.Leaving);
         var all = SplitFile(request.NewMembers);
-        if ((all.Length > 0) == (joining.Length + leaving.Length > 0))
+        bool isIncremental = joining.Length + leaving.Length > 0;
+        if (!isIncremental && all.Length == 0 && request.NewMembers.Length > 0)
+            return "the full list has no server";
+        if (isIncremental && all.Length > 0)
             return "specify either a full list or servers to add or remove";
         if (joining.Length + leaving.Length + all.Length > Limits.MaxMembers + 1)
             return "the request lists too many servers";
@@ -79,7 +105,6 @@ internal sealed class ReconfigPlan
             long id = ServerLine.Of(m).Id;
             if (listed.Contains(id) || (all.Length == 0 && !removed.Contains(id)))
                 continue;
-            _changed.Add(m.Id);
             Next = Next.Without(m.Id);
         }
         return null;
@@ -89,7 +114,6 @@ internal sealed class ReconfigPlan
     {
         if (Next.Find(line.MemberId) is not { } member)
         {
-            _changed.Add(line.MemberId);
             Next = Next.With(new(line.MemberId, 0, Voter: false, line.DialedAddress, Returning: !line.IsObserver) { Server = line });
             return null;
         }
@@ -101,10 +125,7 @@ internal sealed class ReconfigPlan
         if (!line.HasAddressOf(old) && !(old.IsWildcard && line.QuorumPort == old.QuorumPort))
             return $"server.{line.Id} has the address {old.Address}; to move it, remove it and then add it again";
         if (line.IsObserver != old.IsObserver)
-        {
-            _changed.Add(member.Id);
             member = member with { Voter = false, Returning = !line.IsObserver };
-        }
 
         // A member without a line keeps reporting its own client address.
         if (member.Server is not null)
@@ -113,12 +134,4 @@ internal sealed class ReconfigPlan
             Next = Next.With(member);
         return null;
     }
-
-    private string? Validate() =>
-        _changed.Count > 1 ? $"{_changed.Count} servers would change; change one server at a time"
-        : Next.VoterCount == 0 ? "no participant with a vote would remain"
-        : Next.Members.Count(static m => m.Voter || m.Returning) > Limits.MaxVoters && Next.Find(Changed) is { Returning: true }
-            ? $"at most {Limits.MaxVoters} servers may be participants"
-        : Next.Members.DistinctBy(static m => m.Address).Count() < Next.Members.Length ? "two servers would have the same address"
-        : null;
 }

@@ -5,7 +5,7 @@ internal enum ReconfigOutcome : byte
 {
     Done = 0,
 
-    /// <summary>The change was not proposed, and may be sent again. No other outcome allows that.</summary>
+    /// <summary>The change was not proposed, and may be sent again.</summary>
     Busy = 1,
 
     /// <summary>The server's group replicas are moving to other members. The client repeats the removal later.</summary>
@@ -17,10 +17,13 @@ internal enum ReconfigOutcome : byte
 
     /// <summary>The change may or may not take effect.</summary>
     Unknown = 7,
+
+    /// <summary>A part of the change is committed, and sending it again continues it. Release 0.3.0 takes this for Unknown.</summary>
+    Partial = 8,
 }
 
 /// <summary>The result of a reconfig.</summary>
-/// <param name="Configuration">The committed configuration, if the change is done.</param>
+/// <param name="Configuration">The committed configuration, if the change or a part of it is done.</param>
 /// <param name="Joiner">A connected server that gets its vote once it has caught up, if the change made one a participant.</param>
 internal readonly record struct ReconfigResult(
     ReconfigOutcome Outcome,

@@ -4,7 +4,7 @@ namespace Quorate.Runtime.Membership;
 
 /// <summary>
 /// Forwards authorized reconfig requests to the leader, and executes them there (zookeeper.md §2.8). The leader checks the version and
-/// proposes the change in one step, and only while no other change is pending.
+/// proposes an entry in the same turn, and only while no other change is pending. It keeps no state between the entries of a request.
 /// </summary>
 internal sealed class Reconfigurer(Member member)
 {
@@ -29,7 +29,7 @@ internal sealed class Reconfigurer(Member member)
         if (member.Rules.Validate(Since.Reconfig) is { } older)
             answer(new(ReconfigOutcome.Unsupported, older));
         else if (leader == member.Options.Self)
-            Execute(request, answer);
+            Execute(request, leader, answer);
         else if (leader.IsNone || Begin(leader, number, isAnswer: false) is not { } w)
             answer(new(ReconfigOutcome.Busy, "the leader is not reachable"));
         else
@@ -59,7 +59,7 @@ internal sealed class Reconfigurer(Member member)
         }
         var request = ReconfigRequest.Read(ref r);
         if (r.Ok && member.Sessions.Configuration.Find(from) is not null)
-            Execute(request, result => Answer(from, number, result));
+            Execute(request, from, result => Answer(from, number, result));
         return r.Ok;
     }
 
@@ -82,45 +82,34 @@ internal sealed class Reconfigurer(Member member)
         member.Mesh.End(to);
     }
 
-    private void Execute(ReconfigRequest request, Action<ReconfigResult> answer)
+    private void Execute(ReconfigRequest request, ReplicaId origin, Action<ReconfigResult> answer)
     {
         var plan = Plan(request);
-        var joiner = plan.Next.Find(plan.Changed) is { Returning: true } added && IsConnected(added) ? added.Id : ReplicaId.None;
-        var done = new ReconfigResult(ReconfigOutcome.Done, "", plan.Next, joiner);
         if (member.Membership.ValidateLeadership() is { } busy)
             answer(new(ReconfigOutcome.Busy, busy.Text));
-        else if ((plan.Refusal ?? Validate(plan) ?? Drain(plan)) is { } refusal)
+        else if ((plan.Refusal ?? Validate(plan)) is { } refusal)
             answer(refusal);
-        else if (plan.Next == member.Sessions.Configuration)
-            answer(done);
+        else if (plan.Joining.Length > 0 && MustJoinFirst(plan))
+            Join(plan, answer);
+        else if (Drain(plan) is { } draining)
+            answer(draining);
+        else if (plan.LosingVotes.Length > 1)
+            Propose(plan, plan.StepFor(FirstToLoseVote(plan, origin)), answer);
         else
-            member.Membership.Propose(plan.Next, (outcome, reason) => answer(
-                    outcome switch
-                    {
-                        AnswerKind.Done => done,
-                        AnswerKind.Busy or AnswerKind.Redirect => new(ReconfigOutcome.Busy, reason ?? "the leader has changed"),
-                        AnswerKind.Refused => new(ReconfigOutcome.Invalid, reason ?? "the protocol refused the change"),
-                        _ => new(ReconfigOutcome.Unknown, reason ?? "the leader has changed"),
-                    }
-                ));
+            Propose(plan, plan.Next, answer);
     }
 
     private ReconfigResult? Validate(ReconfigPlan plan)
     {
         if (member.Rules.Validate(Since.Reconfig) is { } older)
             return new(ReconfigOutcome.Unsupported, older);
-        var before = member.Sessions.Configuration.Find(plan.Changed);
-        var after = plan.Next.Find(plan.Changed);
-        if (before is null && after is not null && member.Membership.Validate(MembershipChange.Add, after.Id, after.Address) is { } error)
-            return new(ReconfigOutcome.Invalid, error.Text);
-        bool losesVote = before is { Voter: true };
-        if (losesVote && Array.Find(plan.Next.Members, m => m.Returning && IsConnected(m)) is { } joiner)
+        bool losesVotes = plan.LosingVotes.Length > 0;
+        bool HasJoined(ConfiguredMember m) => member.Sessions.Configuration.Find(m.Id) is { Returning: true };
+        if (losesVotes && Array.Find(plan.Next.Members, m => HasJoined(m) && IsCatchingUp(m)) is { } joiner)
             return new(ReconfigOutcome.Busy, $"server.{ServerLine.Of(joiner).Id} is still catching up");
-        if (!losesVote && after is not { Returning: true })
-            return null;
-        var participants = Array.FindAll(plan.Next.Members, static m => m.Voter || m.Returning);
+        var participants = Array.FindAll(plan.Next.Members, ReconfigPlan.IsParticipant);
         int connected = participants.Count(IsConnected);
-        return 2 * connected > participants.Length
+        return 2 * connected > participants.Length || !(losesVotes || plan.Joining.Any(ReconfigPlan.IsParticipant))
             ? null
             : new(
                 ReconfigOutcome.NoQuorum,
@@ -128,15 +117,59 @@ internal sealed class Reconfigurer(Member member)
             );
     }
 
-    /// <summary>Moves group replicas off a leaving member. Returns null if it holds none.</summary>
+    /// <summary>Determines whether the new servers must take over votes or data before the others can leave.</summary>
+    private bool MustJoinFirst(ReconfigPlan plan)
+    {
+        int connectedVoters = plan.Next.Members.Count(m => m.Voter && IsConnected(m));
+        bool areEnough = connectedVoters > 1 && 2 * connectedVoters > plan.Next.VoterCount;
+        return plan.LosingVotes.Length > (areEnough ? 1 : 0) || plan.Leaving.Any(m => member.Groups?.Drains.HoldsData(m.Id) == true);
+    }
+
+    private void Join(ReconfigPlan plan, Action<ReconfigResult> answer)
+    {
+        var joined = plan.StepFor(plan.Joining);
+        if (plan.Validate(joined) is { } error)
+            answer(new(ReconfigOutcome.Invalid, $"the new servers must join before the others leave, but {error}; remove a server first"));
+        else
+            Propose(plan, joined, answer);
+    }
+
+    /// <summary>Takes unreachable voters first, which keeps the quorum. The client's member is last, because it sends each step.</summary>
+    private ConfiguredMember FirstToLoseVote(ReconfigPlan plan, ReplicaId origin) =>
+        plan.LosingVotes.MinBy(m => (IsConnected(m), m.Id == origin, m.Id == member.Options.Self))!;
+
+    private void Propose(ReconfigPlan plan, ClusterConfiguration next, Action<ReconfigResult> answer)
+    {
+        if (member.Membership.ValidateAdditions(next) is { } error)
+        {
+            answer(new(ReconfigOutcome.Invalid, error));
+            return;
+        }
+        ReconfigResult committed =
+            next == plan.Next
+                ? new(ReconfigOutcome.Done, "", next, Array.Find(plan.Joining, IsCatchingUp)?.Id ?? ReplicaId.None)
+                : new(ReconfigOutcome.Partial, "it needs further steps", next);
+        member.Membership.Propose(next, (outcome, reason) => answer(
+                outcome switch
+                {
+                    AnswerKind.Done => committed,
+                    AnswerKind.Busy or AnswerKind.Redirect => new(ReconfigOutcome.Busy, reason ?? "the leader has changed"),
+                    AnswerKind.Refused => new(ReconfigOutcome.Invalid, reason ?? "the protocol refused the change"),
+                    _ => new(ReconfigOutcome.Unknown, reason ?? "the leader has changed"),
+                }
+            ));
+    }
+
+    /// <summary>Moves group replicas off the leaving members, one member at a time. Returns null if they hold none.</summary>
     private ReconfigResult? Drain(ReconfigPlan plan)
     {
-        if (plan.Changed.IsNone || plan.Next.Find(plan.Changed) is not null)
-            return null;
-        if (member.Groups?.Drains.DrainForRemoval(plan.Changed) is not { } reason)
-            return null;
-        return new(reason.Kind == ChangeFailure.Draining ? ReconfigOutcome.Draining : ReconfigOutcome.Invalid, reason.Text);
+        foreach (var leaving in plan.Leaving.Where(m => !IsConnected(m)).Concat(plan.Leaving.Where(IsConnected)))
+            if (member.Groups?.Drains.DrainForRemoval(leaving.Id) is { } reason)
+                return new(reason.Kind == ChangeFailure.Draining ? ReconfigOutcome.Draining : ReconfigOutcome.Invalid, reason.Text);
+        return null;
     }
+
+    private bool IsCatchingUp(ConfiguredMember m) => m.Returning && IsConnected(m);
 
     private bool IsConnected(ConfiguredMember m) =>
         m.Id == member.Options.Self

@@ -22,11 +22,22 @@ internal sealed class WaitingJoiners(Member member)
         _waiting[id.Value] = (known.Since, now, isDue);
     }
 
-    public IEnumerable<string> Warnings() =>
-        from entry in _waiting
-        let id = new ReplicaId(entry.Key)
-        where entry.Value.IsReported && member.Now.Micros - entry.Value.Last < NoticeMicros && member.KnownConfiguration.Find(id) is null
-        select Describe(id);
+    /// <summary>Determines whether a member that is not in the configuration has been announcing itself for a while.</summary>
+    public bool IsWaiting(ReplicaId id) =>
+        _waiting.TryGetValue(id.Value, out var known)
+        && known.IsReported
+        && member.Now.Micros - known.Last < NoticeMicros
+        && member.KnownConfiguration.Find(id) is null;
+
+    /// <param name="advice">The advice about this member's server lines, which covers the servers that they list.</param>
+    public IEnumerable<string> Warnings(string? advice)
+    {
+        if (advice is not null)
+            yield return advice;
+        foreach (var id in _waiting.Keys.Select(static id => new ReplicaId(id)).Where(IsWaiting))
+            if (advice is null || !member.Options.Servers.Any(line => line.MemberId == id))
+                yield return Describe(id);
+    }
 
     private string Describe(ReplicaId id) =>
         $"member {id.Value} is waiting to join, but was never added: "

@@ -87,6 +87,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         {
             MaxEntryBytes = Options.Sessions.MaxEntryBytes - Options.Protocol.ProofBytes,
             TotalWindowBytes = Options.Windows.TotalBytes,
+            EntryLimit = member.EntryLimit,
             CheckInvariants = Options.Sessions.CheckInvariants || Options.CheckInvariants,
         };
         var sessions = new SessionHost(
@@ -104,6 +105,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         var membership = new Membership.Membership(sessions, member.Notes, Options.Windows, member.Store, ownAddress)
         {
             Levels = member.Rules,
+            Servers = Options.Servers,
             KeepsDirectories = Options.Instance is not null,
         };
         _partition = new Partition(0, sessions, frontend, membership, member.Linked) { GridMicros = Options.Agreement.RootsGridMicros };
@@ -384,7 +386,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             LogEvent.Setting,
             2,
             "server.N: the lines that this member was started with differ from the recorded "
-                + $"configuration, {string.Join(',', recorded.AsEnumerable())}. The recorded configuration applies; update the file"
+                + $"configuration, {string.Join(',', recorded.AsEnumerable())}. The recorded configuration applies; update the file, "
+                + "or change the membership with `quorate members add`, `promote` and `remove`"
         );
     }
 

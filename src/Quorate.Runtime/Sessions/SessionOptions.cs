@@ -3,8 +3,21 @@ namespace Quorate.Runtime.Sessions;
 /// <summary>Settings of the session layer.</summary>
 internal sealed record SessionOptions
 {
-    public int MaxEntryBytes { get; init; } = Limits.MaxEntryBytes;
-    public int StreamWindowBytes { get; init; } = Limits.StreamWindowBytes;
+    /// <summary>Gets what keeps entries and windows at their usual sizes until the whole cluster accepts larger ones.</summary>
+    public Bootstrap.EntryLimit? EntryLimit { get; init; }
+
+    public int MaxEntryBytes
+    {
+        get => EntryLimit is { IsPending: true } ? Limits.MaxEntryBytes : field;
+        init;
+    } = Limits.MaxEntryBytes;
+
+    public int StreamWindowBytes
+    {
+        get => EntryLimit is { IsPending: true } ? Limits.StreamWindowBytes : field;
+        init;
+    } = Limits.StreamWindowBytes;
+
     public long ServeWithoutLeaderMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
     public long MaxApplyLagMicros { get; init; } = Limits.MaxApplyLagMicros;
     public long MaxDiskLagMicros { get; init; } = Limits.MaxDiskLagMicros;

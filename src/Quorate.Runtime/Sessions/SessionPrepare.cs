@@ -37,9 +37,14 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     public bool IsEnding => _ending != 0;
 
     private long _ending;
+    private int? _agreedEntryBytes;
 
     /// <summary>Gets or sets the size of the largest entry, with its header. If requests are ordered, it is a replicated setting.</summary>
-    public int MaxEntryBytes { get; set; } = maxEntryBytes;
+    public int MaxEntryBytes
+    {
+        get => _agreedEntryBytes ?? Partition?.Options.MaxEntryBytes ?? maxEntryBytes;
+        set => _agreedEntryBytes = value;
+    }
 
     /// <summary>Gets a value indicating whether each predicted zxid is compared with the one that apply assigns.</summary>
     public bool CheckInvariants { get; init; }

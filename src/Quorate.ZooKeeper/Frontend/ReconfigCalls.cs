@@ -38,7 +38,7 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
         if (_calls.Find(c => c.Client == client) is { } running)
             return running.Step == Step.Ended;
         bool fits = body.Remaining <= MaxRequestBytes;
-        var request = fits ? new ReconfigRequest(Text(ref body), Text(ref body), Text(ref body), body.Long(), 0) : new("", "", "", -1, 0);
+        var request = fits ? Read(ref body) : new("", "", "", -1, 0);
 
         // The client's pings are not read meanwhile, and it gives up after two thirds of its session timeout.
         long wait = Math.Min(MaxWaitMicros, client.TimeoutMillis * Instant.MicrosPerMilli / 3);
@@ -80,6 +80,16 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
         NextWake = _calls.Count == 0 ? Instant.Never : now.Micros + RetryMicros;
     }
 
+    private static ReconfigRequest Read(ref JuteReader r)
+    {
+        var (joining, leaving) = (Text(ref r), Text(ref r));
+        string all = Encoding.UTF8.GetString(r.Buffer(out bool isNull));
+
+        // As in ZooKeeper, an empty string is a full list without servers, and only null is no list.
+        bool listsNoServer = !isNull && joining.Length + leaving.Length + all.Length == 0;
+        return new(joining, leaving, listsNoServer ? "," : all, r.Long(), 0);
+    }
+
     private static string Text(ref JuteReader r) => Encoding.UTF8.GetString(r.Buffer(out _));
 
     private static int ErrorOf(ReconfigOutcome outcome) =>
@@ -107,7 +117,7 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
                 Send(call);
                 break;
             case Step.Committed when applied.Version.Changes >= call.Result.Configuration!.Version.Changes:
-                if (isLate || applied.Find(call.Result.Joiner) is not { Returning: true })
+                if (isLate || !AwaitsVotes(call.Result.Joiner))
                     End(call, IAudit.Done);
                 break;
             case Step.Syncing or Step.Sent or Step.Committed when isLate:
@@ -115,6 +125,10 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
                 break;
         }
     }
+
+    /// <summary>Determines whether a running participant has no vote yet. The leader names only one of those that it has added.</summary>
+    private bool AwaitsVotes(ReplicaId joiner) =>
+        !joiner.IsNone && member.Sessions.Configuration.Members.Any(m => m.Returning && (m.Id == joiner || member.Mesh.IsUp(m.Id)));
 
     /// <summary>Checks a request against the synced state. As in ZooKeeper, the version and the arguments precede the permission.</summary>
     private void Admit(Call call)
@@ -143,7 +157,16 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
         if (call.Step != Step.Sent)
             return;
         call.Result = result;
-        if (result.Outcome == ReconfigOutcome.Busy)
+        if (result.Outcome == ReconfigOutcome.Partial)
+        {
+            call.IsPartial = true;
+            if (call.Request.FromVersion != -1)
+                call.Request = call.Request with { FromVersion = ReconfigRequest.VersionOf(result.Configuration!, 0, view.NodeZxid) };
+        }
+
+        // A server that has just joined needs a moment before it counts as connected and can take replicas.
+        bool mayPass = result.Outcome is ReconfigOutcome.Draining or ReconfigOutcome.NoQuorum or ReconfigOutcome.Invalid;
+        if (result.Outcome is ReconfigOutcome.Busy or ReconfigOutcome.Partial || (call.IsPartial && mayPass))
             (call.Step, call.RetryAt) = (Step.Ready, member.Now.Micros + RetryMicros);
         else if (result.Outcome >= ReconfigOutcome.Unknown)
             Abandon(call, result.Reason);
@@ -170,9 +193,10 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
     /// <summary>Refuses an authorized request, and logs the reason because the answer can carry only a code.</summary>
     private void Refuse(Call call, ReconfigResult result)
     {
-        member.Notes.Log(LogEvent.Configuration, 1, $"a reconfig from {call.Client.Remote} was not carried out: {result.Reason}");
-        call.Error = ErrorOf(result.Outcome);
-        End(call, (result.Outcome == ReconfigOutcome.Draining ? "started: " : IAudit.Refused) + result.Reason);
+        string state = call.IsPartial ? "was carried out in part, and must be repeated" : "was not carried out";
+        member.Notes.Log(LogEvent.Configuration, call.IsPartial ? 2 : 1, $"a reconfig from {call.Client.Remote} {state}: {result.Reason}");
+        call.Error = call.IsPartial ? ErrorCode.ReconfigInProgress : ErrorOf(result.Outcome);
+        End(call, (call.IsPartial || result.Outcome == ReconfigOutcome.Draining ? "started: " : IAudit.Refused) + result.Reason);
     }
 
     private void Refuse(Call call, int error, string reason)
@@ -215,6 +239,7 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
         public required ReconfigRequest Request { get; set; }
         public ReconfigResult Result { get; set; }
         public Step Step { get; set; }
+        public bool IsPartial { get; set; }
         public ulong Forwarded { get; set; }
         public long RetryAt { get; set; }
         public int Error { get; set; }

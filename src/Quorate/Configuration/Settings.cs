@@ -291,7 +291,7 @@ public static class Settings
         },
         Bytes(
             "jute.maxbuffer",
-            "the maximum request size in bytes, up to 8388608; whether it exceeds 4186112 is fixed when the cluster is created; "
+            "the maximum request size in bytes, up to 8388608; once all members run with more than 4186112, it must stay above that; "
                 + "for znodes above 1 MiB, set the same value on the clients",
             (o, v) => o.JuteMaxBuffer = (int)v,
             o => o.JuteMaxBuffer

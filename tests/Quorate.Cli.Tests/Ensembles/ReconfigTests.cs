@@ -71,6 +71,51 @@ public sealed class ReconfigTests
     }
 
     [Fact]
+    public async Task One_request_replaces_the_only_server_by_three_and_another_removes_two()
+    {
+        await using var cluster = new ServerLineCluster();
+        string[] first = cluster.StartAll(1);
+        var client = await cluster.ConnectAsync(1);
+        client.CallOrThrow(Op.Create, Op.CreateBody("/kept", [], Acl.Open, 0));
+        string[] lines = [cluster.Line(2), cluster.Line(3), cluster.Line(4)];
+        byte[] request = Body(all: string.Join(',', lines), from: 1);
+        Assert.Equal(NewConfigNoQuorum, client.Call(Reconfig, request).Err);
+        foreach (int id in (int[])[2, 3, 4])
+            cluster.Start(id, [.. first, cluster.Line(id)]);
+        await cluster.WaitUntilAsync(() => cluster[1].QueryAsync(m => m.MembershipWarnings().Count() == 3));
+
+        Assert.Equal(string.Join('\n', lines) + "\nversion=3", TextOf(client.CallOrThrow(Reconfig, request, Wait.Seconds)));
+
+        await cluster.WaitUntilAsync(() => Enumerable.Range(2, 3).Any(id => cluster.HasMode(id, "leader")));
+        int leader = Enumerable.Range(2, 3).Single(id => cluster.HasMode(id, "leader"));
+        client = await cluster.ConnectAsync(leader);
+        Assert.Equal(cluster.Line(leader) + "\nversion=5", TextOf(client.CallOrThrow(Reconfig, Body(all: cluster.Line(leader), from: 3))));
+        client.CallOrThrow(Op.SetData, Op.SetDataBody("/kept", [1], 0));
+    }
+
+    [Fact]
+    public async Task Lines_that_are_older_than_a_reconfig_cause_no_advice()
+    {
+        await using var cluster = new ServerLineCluster();
+        string[] formed = cluster.StartAll(1);
+        var client = await cluster.ConnectAsync(1);
+        client.CallOrThrow(Reconfig, Body($"{cluster.Line(2, "observer")},{cluster.Line(3, "observer")}"));
+        Assert.Empty(await RestartAsync(formed));
+
+        // These lines may as well be edited ones, but server 4 does not ask to join.
+        string advice = Assert.Single(await RestartAsync([.. formed, cluster.Line(4, "observer")]));
+        Assert.DoesNotContain("quorate members", advice, StringComparison.Ordinal);
+
+        async Task<string[]> RestartAsync(string[] lines)
+        {
+            await cluster.StopAsync(1);
+            cluster.Start(1, lines);
+            await cluster.ConnectAsync(1);
+            return await cluster[1].QueryAsync(m => m.MembershipWarnings().ToArray());
+        }
+    }
+
+    [Fact]
     public async Task Of_concurrent_changes_from_one_version_exactly_one_succeeds()
     {
         await using var cluster = new ServerLineCluster();
@@ -83,7 +128,7 @@ public sealed class ReconfigTests
         Assert.Equal([BadVersion, BadVersion, Ok], clients.Select(c => c.Read(100).Err).Order());
         Assert.All(clients, c => Assert.Equal(version + 1, VersionOf(Read(c))));
         Assert.All(clients, c => Assert.Equal((3, Node), Assert.Single(c.Events)));
-        Assert.Equal(version + 1, VersionOf(TextOf(clients[0].CallOrThrow(Reconfig, Body(cluster.Line(1))))));
+        Assert.Equal(version + 2, VersionOf(TextOf(clients[0].CallOrThrow(Reconfig, Body(cluster.Line(1))))));
         Assert.Equal(3, await cluster[0].QueryAsync(m => m.Sessions.Configuration.VoterCount)); // the absent participant has no vote
         int leader = Enumerable.Range(0, 3).Single(id => cluster.HasMode(id, "leader"));
         Assert.DoesNotContain(
@@ -161,7 +206,7 @@ public sealed class ReconfigTests
         var (leader, other) = await ConnectToBothAsync();
         var client = await cluster.ConnectAsync(leader);
         string text = Read(client);
-        Assert.Equal(text, TextOf(client.CallOrThrow(Reconfig, Body(all: text))));
+        Assert.Equal(text[..^1] + "2", TextOf(client.CallOrThrow(Reconfig, Body(all: text))));
         client.CallOrThrow(Op.Create, Op.CreateBody("/kept", [], Acl.Open, 0));
         client.CallOrThrow(Reconfig, Body(remove: $"{other}"));
 

@@ -84,17 +84,19 @@ public sealed class ServerLineTests
     [InlineData(2, "", "", "# no server\nversion=5", false)]
     [InlineData(3, "4=n.example:1:2;3", "", "", true)]
     [InlineData(3, "x=n:1:2", "", "", false)]
-    [InlineData(3, "", "", "server.1=h1:1:2", false)]
-    [InlineData(3, "server.4=n:1:2", "3", "", false)]
+    [InlineData(3, "", "", "server.1=h1:1:2", true)]
+    [InlineData(3, "server.4=n:1:2", "3", "", true)]
+    [InlineData(3, "server.4=h3:1:2", "3", "", true)]
+    [InlineData(9, "server.20=n:1:2", "3", "", true)]
     [InlineData(3, "server.254=n:1:2", "", "", false)]
     [InlineData(3, "server.4=h1:1:2", "", "", false)]
     [InlineData(3, "server.1=n:1:2", "", "", false)]
     [InlineData(3, "server.1=0.0.0.0:1:2", "", "", true)]
     [InlineData(3, "", "77", "", true)]
     [InlineData(3, "", "x", "", false)]
-    [InlineData(3, "", "", "", false)]
+    [InlineData(3, "", "", "", true)]
     [InlineData(1, "", "0", "", false)]
-    public void A_plan_changes_at_most_one_server(int servers, string add, string remove, string all, bool valid)
+    public void A_plan_is_validated_and_gives_no_vote(int servers, string add, string remove, string all, bool valid)
     {
         var present = Formed([.. new long[] { 0, 1, 3, 5, 6, 7, 8, 9, 10 }.Take(servers)]);
         var plan = new ReconfigPlan(new(add, remove, all, 0x101, 0), present, 0);

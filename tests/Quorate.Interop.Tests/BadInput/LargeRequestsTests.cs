@@ -11,6 +11,7 @@ public sealed class LargeRequestsTests(ITestOutputHelper output)
 
     /// <summary>The largest requests must fit into segments of the default size.</summary>
     private const string DefaultSegments = "segmentBytes=67108864";
+    private const string Raised = "the cluster now uses jute.maxbuffer above 4186112";
     private static readonly byte[] s_large = System.Security.Cryptography.RandomNumberGenerator.GetBytes(
         EightMebibytes - 8 - Op.CreateBody("/n0", [], Acl.Open, 0).Length
     );
@@ -79,24 +80,95 @@ public sealed class LargeRequestsTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_cluster_keeps_its_limit_until_it_is_restored()
+    public void A_cluster_keeps_a_raised_limit_until_it_is_restored()
     {
         using var ensemble = ProcessCluster.Start(
             1,
             new ClusterOptions { ElectionTimeoutMs = null, Settings = ["maxSessionTimeout=4000"] }
         );
         var member = ensemble[0];
-        BackUp(member, "small.qbk");
-        Refusals.Refused(["formed with jute.maxbuffer of at most 4186112"], Refusals.Serve(member.Data, Limit(Largest + 1)));
         member.Arguments = Limit(EightMebibytes);
-        Restore(member, "small.qbk");
+        member.Restart();
+        member.Process.WaitForOutput(Raised);
         using (var s = new RawSession(member.Port))
             _ = s.CallOrThrow(Op.Create, Op.CreateBody("/n0", s_large, Acl.Open, 0));
         BackUp(member, "large.qbk");
         Run(member, "recover", "--data", member.Data, "--yes");
-        Refusals.Refused(["formed with jute.maxbuffer above 4186112"], Refusals.Serve(member.Data, Limit(Largest)));
+        Refusals.Refused(["has run with jute.maxbuffer above 4186112"], Refusals.Serve(member.Data, Limit(Largest)));
         Restore(member, "large.qbk");
         AssertHasLargeNode(member, "/n0");
+        member.Kill();
+        member.Arguments = Limit(Largest);
+        Restore(member, "large.qbk");
+        AssertHasLargeNode(member, "/n0");
+    }
+
+    [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos"), Trait("Tier", "Full")]
+    public void Large_writes_wait_for_the_last_member_of_a_rolling_restart(string protocol)
+    {
+        using var ensemble = ProcessCluster.Start(3, new ClusterOptions { Protocol = protocol });
+        RaiseByRollingRestart(ensemble);
+    }
+
+    /// <summary>Raises the limit and the segment size of three members, and upgrades them if they run an earlier release.</summary>
+    internal static void RaiseByRollingRestart(ProcessCluster ensemble)
+    {
+        const int marshallingError = -5;
+        Restart(0, EightMebibytes);
+        Restart(0, Largest); // the value can be lowered until all members have it
+        Restart(0, EightMebibytes);
+        Restart(1, EightMebibytes);
+        Assert.Equal(marshallingError, Create(1, "/n0"));
+        ensemble[1].Process.WaitForOutput("writes above 4186112 bytes fail until all members");
+        ensemble[2].Kill();
+        Restart(0, EightMebibytes);
+        Assert.Equal(marshallingError, Create(0, "/n0"));
+
+        Restart(2, EightMebibytes);
+        foreach (var member in ensemble.Members)
+            member.Process.WaitForOutput(Raised);
+        ensemble[2].Kill();
+        Restart(1, EightMebibytes);
+        Restart(0, EightMebibytes);
+        for (int i = 0; i < 10; i++)
+            Assert.Equal(0, Create(0, "/n" + i));
+        ensemble[2].Start();
+        AssertHasLargeNode(ensemble[2], "/n9");
+
+        void Restart(int index, int limit)
+        {
+            (ensemble[index].Program, ensemble[index].Arguments) = (TestedCommand.Path, Limit(limit));
+            ensemble[index].Restart();
+        }
+
+        int Create(int index, string path)
+        {
+            using var session = new RawSession(ensemble[index].Port, 40_000);
+            return session.Call(Op.Create, Op.CreateBody(path, s_large, Acl.Open, 0), Wait.Seconds).Err;
+        }
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public void A_member_that_has_missed_the_raise_stops_until_it_is_raised()
+    {
+        using var ensemble = ProcessCluster.Start(2);
+        var (first, absent) = (ensemble.Leader(), ensemble.Follower());
+        Run(first, "members", "remove", $"{absent.Id}", "--http", first.HttpAddress);
+        absent.Kill();
+        first.Arguments = Limit(EightMebibytes);
+        first.Restart();
+        first.Process.WaitForOutput(Raised);
+        using (var s = new RawSession(first.Port))
+            _ = s.CallOrThrow(Op.Create, Op.CreateBody("/n0", s_large, Acl.Open, 0));
+        Run(first, "members", "add", $"{absent.Id}", $"127.0.0.1:{absent.PeerPort}", "--http", first.HttpAddress);
+
+        absent.Start();
+
+        Assert.NotEqual(0, absent.Process.WaitForExitCode());
+        Assert.Contains("has run with jute.maxbuffer above 4186112", absent.Output(), StringComparison.Ordinal);
+        absent.Arguments = first.Arguments;
+        absent.Start();
+        AssertHasLargeNode(absent, "/n0");
     }
 
     [Fact]
@@ -108,7 +180,7 @@ public sealed class LargeRequestsTests(ITestOutputHelper output)
         Directory.Delete(member.Data, recursive: true);
         member.Arguments = Limit(Largest);
         member.Start();
-        member.Process.WaitForOutput("formed with jute.maxbuffer above 4186112");
+        member.Process.WaitForOutput("has run with jute.maxbuffer above 4186112");
         Assert.Equal("", member.Role());
     }
 
