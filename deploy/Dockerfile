@@ -9,6 +9,9 @@ RUN deploy/build-release "linux-$(echo "${TARGETARCH:-$(uname -m)}" | sed -E 's/
     && tar -xzf artifacts/quorate-*.tar.gz --strip-components=1 -C app
 
 FROM mcr.microsoft.com/dotnet/runtime-deps:10.0
+# Kerberos logins need this library, which the base image may lack.
+RUN test -e /usr/lib/*/libgssapi_krb5.so.2 \
+    || (apt-get update && apt-get install -y --no-install-recommends libgssapi-krb5-2 && rm -rf /var/lib/apt/lists/*)
 COPY --from=build /source/app /opt/quorate
 # 1654 is the base image's unprivileged user. A new named volume inherits the owner of this directory.
 RUN ln -s /opt/quorate/quorate /usr/local/bin/quorate && install -d -o 1654 -g 1654 -m 711 /var/lib/quorate
@@ -23,6 +26,8 @@ ENV QUORATE_DATA=/var/lib/quorate/data
 ENV QUORATE_ZOOKEEPER=[::]:2181
 ENV QUORATE_HTTP=[::]:8080
 ENV QUORATE_HTTPCHANGES=operator
+# The default directory of the Kerberos replay cache, /var/tmp, is read-only in the chart and in compose.yaml.
+ENV KRB5RCACHEDIR=/tmp
 EXPOSE 2181 7101 8080
 ENTRYPOINT ["/opt/quorate/quorate"]
 CMD ["serve"]

@@ -24,6 +24,8 @@ public sealed class AuthenticationTests : ICredentials, IAudit
 
     string ICredentials.NewNonce() => _nonce += "n";
 
+    bool ICredentials.IsKerberos(ReadOnlySpan<byte> token) => !KerberosToken.RequestOf(token).IsEmpty;
+
     SaslResult ICredentials.Verify(string nonce, ReadOnlySpan<byte> response) => DigestMd5.Verify(nonce, response, _passwords);
 
     void IAudit.Changed(in AuditedChange change) => _audited.Add($"{change.Who} {change.What} {change.Outcome}");

@@ -49,6 +49,10 @@ internal sealed class SettingFiles : IEventLog
         return notes._warnings;
     }
 
+    /// <summary>Checks only Kerberos, so that its problem is reported together with that of another file.</summary>
+    public static void CheckKerberos(QuorateOptions options) =>
+        KerberosSettings.Open(options.Compatibility, new SettingFiles(), isEmbedded: false);
+
     /// <summary>
     /// Compares the data directory with ZooKeeper's. Returns a warning if a start needs <c>--import</c>, and throws
     /// <see cref="CommandException"/> if it would be refused for another reason.

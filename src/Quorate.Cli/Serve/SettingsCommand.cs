@@ -83,6 +83,7 @@ internal static class SettingsCommand
         [
             () => warnings.AddRange(isValid ? SettingFiles.Check(options) : []),
             () => Hosting.JaasFile.UsersOf(options.Compatibility),
+            () => SettingFiles.CheckKerberos(options),
             () => warnings.AddRange(isValid && options.Compatibility.DataDir.Length > 0 ? SettingFiles.CheckImport(options) : []),
         ];
         foreach (var check in checks)

@@ -3,6 +3,7 @@ namespace Quorate.Cli.ZooCfg;
 /// <summary>Applies the keys for authentication, ACLs and auditing.</summary>
 internal static class AccessKeys
 {
+    private const string Krb5 = "java.security.krb5.";
     private const string Providers = "org.apache.zookeeper.server.auth.";
     private const string Sasl = Providers + "SASLAuthenticationProvider";
     private const string X509 = Providers + "X509AuthenticationProvider";
@@ -13,7 +14,7 @@ internal static class AccessKeys
     public static void Apply(ZooConfiguration zoo)
     {
         if (zoo[ZooKeys.Jaas] is { } jaas)
-            zoo.Set("jaasFile", JaasPath(jaas.Value), jaas.Key);
+            zoo.Set("jaasFile", Hosting.JaasFile.PathOf(jaas.Value.TrimStart('=')), jaas.Key);
         zoo.Options.Compatibility.JavaProperties = zoo
             .Entries.Where(static e => e.IsOption)
             .GroupBy(static e => e.Name[2..])
@@ -29,6 +30,7 @@ internal static class AccessKeys
             skip.Mark(ZooStatus.NoEffect, "ACLs are checked, as in ZooKeeper, because the value is not 'yes'", isWarning: true);
         if (zoo.Flag("audit.enable"))
             zoo.Set("auditLog", "audit.log", "audit.enable");
+        ApplyKerberos(zoo);
         ApplySuperUsers(zoo);
         ApplyRequiredSchemes(zoo);
         foreach (var provider in zoo.WithPrefix("authProvider."))
@@ -57,20 +59,32 @@ internal static class AccessKeys
         var options = zoo.Options;
         if (options.AuditLog.Length > 0 && !higher.IsGiven("auditLog"))
             options.AuditLog = Path.Join(options.Data, options.AuditLog);
-        if (options.Compatibility.JaasFile.Length > 0)
+        if (options.Compatibility.HasSasl)
             return;
+        zoo.Ignore(Krb5, "there is no JAAS file");
+        foreach (var entry in zoo.WithPrefix("kerberos.remove").Concat(zoo.WithPrefix(ZooKeys.NameRules)).Where(ZooKeys.IsOn))
+            entry.Refuse(ZooKeys.NeedsJaas);
         zoo.WithPrefix("authProvider.")
             .FirstOrDefault(static e => e.Value == Sasl)
             ?.Warn($"no client can log in with SASL, because there is no JAAS file; add -D{ZooKeys.Jaas}=FILE to SERVER_JVMFLAGS");
     }
 
-    /// <summary>Accepts Java's other forms: a second equals sign, and a file URL.</summary>
-    private static string JaasPath(string value)
+    /// <summary>Determines whether an entry names krb5.conf, whose path is checked only if the member uses Kerberos.</summary>
+    public static bool IsKrb5Conf(ZooEntry entry) => entry.Key == Krb5 + "conf";
+
+    private static void ApplyKerberos(ZooConfiguration zoo)
     {
-        string path = value.TrimStart('=');
-        if (!path.StartsWith("file:", StringComparison.Ordinal))
-            return path;
-        return Uri.TryCreate(path, UriKind.Absolute, out var url) ? url.LocalPath : Uri.UnescapeDataString(path["file:".Length..]);
+        zoo.Copy(Krb5 + "conf", "kerberosConfig");
+        zoo.Copy(Krb5 + "realm", "kerberosRealm");
+        zoo.Copy(ZooKeys.NameRules, "kerberosNameRules");
+        foreach (string part in (string[])["Host", "Realm"])
+        {
+            if (zoo[$"kerberos.remove{part}FromPrincipal"] is not { } entry)
+                continue;
+            zoo.Set("kerberosRemove" + part, entry.Value == "true", entry.Key);
+            if (entry is { Value: not "true", IsFalse: false })
+                entry.Warn("it counts as false, as in ZooKeeper, because the value is not exactly 'true'");
+        }
     }
 
     private static void ApplySuperUsers(ZooConfiguration zoo)

@@ -1,7 +1,9 @@
+using System.Text.RegularExpressions;
+
 namespace Quorate.Cli.ZooCfg;
 
 /// <summary>Finds the <c>-D</c> options that ZooKeeper's start scripts would pass to the JVM.</summary>
-internal static class JvmOptions
+internal static partial class JvmOptions
 {
     /// <summary>The variables that hold options, in increasing precedence.</summary>
     public static readonly string[] Variables =
@@ -22,9 +24,9 @@ internal static class JvmOptions
     /// <summary>Splits a variable into words. Removes the quotes around the value or a word, which an env file leaves in place.</summary>
     public static string[] Split(string value) =>
         [
-            .. ConfigText
-                .Words(value.AsSpan().Count('"') + value.AsSpan().Count('\'') == 2 ? SettingValues.Unquote(value) : value)
-                .Select(static word => SettingValues.Unquote(word).TrimStart(ShellLexer.Unset[0], '"', '\'')),
+            .. Word()
+                .Matches(value.AsSpan().Count('"') + value.AsSpan().Count('\'') == 2 ? SettingValues.Unquote(value) : value)
+                .Select(static word => SettingValues.Unquote(word.Value).TrimStart(ShellLexer.Unset[0], '"', '\'')),
         ];
 
     /// <summary>Adds the options of the environment and of the scripts in a directory. The lines of zoo.cfg must be added first.</summary>
@@ -67,8 +69,15 @@ internal static class JvmOptions
     private static ZooEntry Parse(string option, string source)
     {
         string[] parts = option.Split('=', 2);
-        return new ZooEntry(parts[0], parts.Length > 1 ? parts[1] : "", source) { IsOption = true };
+        string value = parts.Length > 1 ? parts[1] : "";
+        if (parts[0] == ZooEntry.PropertyPrefix + ZooKeys.NameRules)
+            value = SettingValues.Unquote(value);
+        return new ZooEntry(parts[0], value, source) { IsOption = true };
     }
+
+    /// <summary>Matches a word. The option for Kerberos name rules includes the rules that follow it after white space.</summary>
+    [GeneratedRegex(@"\S?-Dzookeeper\.security\.auth_to_local=\S*(?:\s+(?:RULE:|DEFAULT)\S*)*|[^ \t\r\n]+")]
+    private static partial Regex Word();
 
     private static void RefuseIfOpaque(ZooConfiguration configuration, string word, string source)
     {

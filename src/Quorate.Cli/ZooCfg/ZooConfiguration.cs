@@ -152,7 +152,12 @@ internal sealed class ZooConfiguration(string origin, QuorateOptions options)
                 entry.Refuse(entry.Row.About);
             else if (entry.Row.Warns?.Invoke(entry) == true)
                 entry.Warn("no effect: " + entry.Row.About);
-            else if (entry.Row.Kind == ZooKeyKind.Honored && entry.IsOption && !ShellLexer.IsKnown(entry.Value))
+            else if (
+                entry.Row.Kind == ZooKeyKind.Honored
+                && entry.IsOption
+                && !ShellLexer.IsKnown(entry.Value)
+                && !AccessKeys.IsKrb5Conf(entry)
+            )
                 entry.Refuse("the value depends on a command, a condition or an unset variable; write the value itself");
             else if (entry is { Status: ZooStatus.Honored, Row.Scope: ZooKeyScope.Jvm } && entry.Name != "-D" + entry.Key)
                 entry.Warn($"Quorate applies this value, although ZooKeeper reads it only from -D{entry.Key}");

@@ -7,6 +7,8 @@ namespace Quorate.Cli.ZooCfg;
 internal static class ZooKeys
 {
     public const string Jaas = "java.security.auth.login.config";
+    public const string NameRules = "security.auth_to_local";
+    public const string NeedsJaas = $"Kerberos needs a JAAS file; add -D{Jaas}=FILE to SERVER_JVMFLAGS, or remove this setting";
     private const ZooKeyScope InFile = ZooKeyScope.File;
     private const ZooKeyScope InJvm = ZooKeyScope.Jvm;
 
@@ -38,7 +40,13 @@ internal static class ZooKeys
         ),
         Protective("audit.enable", "if true, `auditLog` is audit.log in the data directory"),
         Honored("skipACL", "`yes`, and no other value, sets `checkAcls=false`"),
-        Protective(Jaas, "sets `jaasFile`; a Kerberos login module stops the start", InJvm),
+        Protective(Jaas, "sets `jaasFile`, for Kerberos or DIGEST-MD5", InJvm),
+        Honored("java.security.krb5.conf java.security.krb5.realm", "sets `kerberosConfig` and `kerberosRealm`", InJvm),
+        Protective(NameRules, "sets `kerberosNameRules`"),
+        Protective(
+            "kerberos.removeHostFromPrincipal kerberos.removeRealmFromPrincipal",
+            "sets `kerberosRemoveHost` and `kerberosRemoveRealm`"
+        ),
         Protective("sasl.serverconfig allowSaslFailedClients", "sets `jaasSection` and `saslAllowFailed`"),
         Protective("sessionRequireClientSASLAuth enforce.auth.enabled enforce.auth.schemes", "sets `requiredAuthSchemes`"),
         Protective("superUser superUser.* SASLAuthenticationProvider.superPassword", "sets `saslSuperUsers` and `saslSuperPassword`"),
@@ -68,11 +76,7 @@ internal static class ZooKeys
             static (e, o) => !e.IsFalse && (o.PeerTlsFiles is null || o.Compatibility.TlsMembersClientAuth is "none" or "want"),
             InFile
         ),
-        Security(
-            "kerberos.* requireKerberosConfig security.auth_to_local",
-            "Kerberos is not supported; remove this setting, or specify a JAAS file with DigestLoginModule",
-            static (e, o) => IsOn(e) && o.Compatibility.JaasFile.Length == 0
-        ),
+        Security("requireKerberosConfig", NeedsJaas, static (e, o) => IsOn(e) && !o.Compatibility.HasSasl),
         Security(Ssl("crl ocsp"), "certificate revocation is not checked; set this to false to accept that", static (e, _) => IsOn(e)),
         Security(Ssl("context.supplier.class"), "a Java class cannot supply the TLS context; use key stores", static (e, _) => IsOn(e)),
         Security("ssl.authProvider", "certificates are authenticated only by the x509 provider; remove this setting", static (e, _) =>
@@ -137,6 +141,7 @@ internal static class ZooKeys
                 + "quorum.auth.server.loginContext quorum.auth.kerberos.servicePrincipal",
             "members do not use SASL with each other"
         ),
+        NoEffect("java.security.krb5.kdc", "a member never contacts the KDC"),
         NoEffect("peerType", "the role in the server's own line decides, as in ZooKeeper"),
         NoEffect("portUnification", "the quorum port uses either TLS or plain text, as sslQuorum specifies"),
         NoEffect("client.certReload sslQuorumReloadCertFiles", "changed certificate files are always reloaded"),
@@ -190,7 +195,7 @@ internal static class ZooKeys
         return [.. rows, NoEffect(string.Join(' ', names.Order(StringComparer.Ordinal)), "tunes a component that Quorate does not have")];
     }
 
-    private static bool IsOn(ZooEntry entry) => !entry.IsFalse && entry.Value is not ("" or "0");
+    public static bool IsOn(ZooEntry entry) => !entry.IsFalse && entry.Value is not ("" or "0");
 
     private static string Ssl(string names) => string.Join(' ', names.Split(' ').Select(static name => $"ssl.{name} ssl.quorum.{name}"));
 

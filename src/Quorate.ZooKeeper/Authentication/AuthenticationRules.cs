@@ -6,8 +6,11 @@ namespace Quorate.ZooKeeper;
 /// <summary>Decides which identities a ZooKeeper client has, and whether they admit it (access.md §6).</summary>
 internal sealed record AuthenticationRules
 {
-    /// <summary>Gets the verifier of SASL logins, or null if SASL is disabled.</summary>
+    /// <summary>Gets the verifier of DIGEST-MD5 logins, or null if they are disabled.</summary>
     public ICredentials? Sasl { get; init; }
+
+    /// <summary>Gets the verifier of Kerberos logins, or null if they are disabled.</summary>
+    public IKerberos? Kerberos { get; init; }
 
     /// <summary>Gets the source of certificate subjects, or null if a certificate gives no identity.</summary>
     public ICredentials? X509 { get; init; }

@@ -71,25 +71,33 @@ internal sealed class ConnectionIdentities
     }
 
     /// <summary>Answers a SASL token (zookeeper.md, rows 113 to 119). A null token closes the connection.</summary>
-    public void Sasl(int xid, ref JuteReader r)
+    /// <returns>False if the request must stay unread until the connection is resumed.</returns>
+    public bool TrySasl(int xid, ref JuteReader r)
     {
         var token = r.Buffer(out bool isNull);
         if (isNull || r.Failed)
         {
             _client.Reject(ClosingReasons.Undecodable);
-            return;
+            return true;
         }
-        _sasl ??= new SaslExchange(Rules);
-        int error = _sasl.Answer(xid, token, _client.Out, out var login);
-        _client.Metrics.CountFrame();
+        _sasl ??= new SaslExchange(_client);
+        bool isRepeated = _sasl.IsOver;
+        if (_sasl.Answer(token) is not { } answer)
+            return false;
+        int error = answer.Failure is null ? ErrorCode.Ok : Rules.SaslFailure;
+        WriteSaslReply(xid, error, answer.Token);
         _client.CountBytes(token.Length);
-        if (login is { IsAccepted: true, User: var user })
+        if (answer.User is { } user)
             Set(Rules.WithSaslUser(Encoded, user));
         else if (error != ErrorCode.Ok)
-            RefuseLogin(ClosingReasons.SaslFailed, AuditNames.FailureOf(login));
-        else if (login is not null)
-            _audit?.RefuseLogin(User, ClosingReasons.SaslFailed + AuditNames.FailureOf(login));
+            RefuseLogin(ClosingReasons.SaslFailed, ": " + answer.Failure);
+        else if (answer.Failure is not null && !isRepeated)
+            _audit?.RefuseLogin(User, $"{ClosingReasons.SaslFailed}: {answer.Failure}");
+        return true;
     }
+
+    /// <summary>Abandons a login in progress, because the connection has closed.</summary>
+    public void Leave() => _sasl?.End();
 
     /// <summary>Answers a request that arrives before a required login. The request does not renew the session.</summary>
     public void RefuseAnonymous(int xid)
@@ -112,6 +120,19 @@ internal sealed class ConnectionIdentities
             w.JuteBuffer(colon < 0 ? reader.Id : reader.Id[..colon]);
         }
         _client.EndReply(frame);
+    }
+
+    private void WriteSaslReply(int xid, int error, byte[]? token)
+    {
+        var w = _client.Out;
+        int frame = w.BeginFrame();
+        w.ReplyHeader(xid, 0, error);
+        if (token is null)
+            w.JuteInt(-1);
+        else
+            w.JuteBuffer(token);
+        w.EndFrame(frame);
+        _client.Metrics.CountFrame();
     }
 
     private void RefuseLogin(string reason, string detail)

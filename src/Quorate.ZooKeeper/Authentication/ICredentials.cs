@@ -20,6 +20,9 @@ internal interface ICredentials
     /// <summary>Returns an unpredictable nonce for one SASL exchange.</summary>
     string NewNonce();
 
+    /// <summary>Determines whether a token begins a Kerberos login. A replay cannot see this, because its tokens are masked.</summary>
+    bool IsKerberos(ReadOnlySpan<byte> token);
+
     /// <summary>Verifies the client's response to the challenge with this nonce.</summary>
     SaslResult Verify(string nonce, ReadOnlySpan<byte> response);
 }

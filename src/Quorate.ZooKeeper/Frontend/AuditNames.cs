@@ -20,15 +20,6 @@ internal static class AuditNames
         return "";
     }
 
-    /// <summary>Returns the detail for <see cref="ClosingReasons.SaslFailed"/>.</summary>
-    public static string FailureOf(SaslResult? login) =>
-        login?.User switch
-        {
-            null => ": a connection can log in only once",
-            "" => ": the token is not a DIGEST-MD5 response, and other mechanisms such as Kerberos are not supported",
-            var user => $": the user {Printable(user, 128)} does not exist, or the password or the response is wrong",
-        };
-
     /// <summary>Shortens a client's text and replaces its control characters, so that it cannot forge a line of the log.</summary>
     public static string Printable(string text, int maxLength) =>
         string.Concat(text.EnumerateRunes().Take(maxLength).Select(static c => Rune.IsControl(c) ? "?" : c.ToString()));

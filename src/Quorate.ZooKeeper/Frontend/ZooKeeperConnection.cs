@@ -118,6 +118,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
     private protected override void OnLeft()
     {
         _audit?.Leave();
+        _identities.Leave();
         ReturnQueue();
         DropLongResponses();
         Frontend.Forget(this);
@@ -253,11 +254,11 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         int op = r.Int();
         if (op is OpCode.Auth or OpCode.Sasl)
         {
-            CountRequest(op, xid);
             if (op == OpCode.Auth)
                 _identities.Authenticate(xid, ref r);
-            else
-                _identities.Sasl(xid, ref r);
+            else if (!_identities.TrySasl(xid, ref r))
+                return DeferRequest();
+            CountRequest(op, xid);
             return true;
         }
         if (!_identities.IsAdmitted)

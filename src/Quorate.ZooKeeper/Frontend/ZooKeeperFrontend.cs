@@ -44,6 +44,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
         Long = new LongAnswers(tree);
         Pages = new ChildWindows(tree);
         Digests = new Digests(tree);
+        Kerberos = options.Authentication.Kerberos is { } kerberos ? new KerberosLogins(kerberos) : null;
         Shares = new ClientResources(options, eventLog);
         Watches = new WatchTable(Shares.Memory);
         FourLetters = new FourLetterWords(this, sessions, metrics);
@@ -75,6 +76,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
     internal WatchTable Watches { get; }
     internal FourLetterWords FourLetters { get; }
     internal Digests Digests { get; }
+    internal KerberosLogins? Kerberos { get; }
 
     /// <summary>Gets the long responses in progress.</summary>
     internal LongAnswers Long { get; }
@@ -170,12 +172,14 @@ internal sealed class ZooKeeperFrontend : IFrontend
         if (_ensemble is not null && !Tree.IsRestoring && _ensemble.TryRead(out byte[]? text))
             UpdateEnsemble(text, now);
         Reconfig?.Poll(now);
+        Kerberos?.Poll();
         _removable = MaxRemovedPerTurn;
         while (_leaving.Count > 0 && Watches.RemoveOwner(_leaving.Peek(), ref _removable))
             _freeSlots.Add(_leaving.Dequeue());
     }
 
-    public long NextWake => _leaving.Count > 0 ? 0 : Math.Min(Shares.NextWake, Reconfig?.NextWake ?? Instant.Never);
+    public long NextWake =>
+        _leaving.Count > 0 || Kerberos is { IsDue: true } ? 0 : Math.Min(Shares.NextWake, Reconfig?.NextWake ?? Instant.Never);
 
     /// <summary>
     /// Updates /zookeeper/config and notifies its watchers. The change is dated to the next zxid, because a client that reconnects from

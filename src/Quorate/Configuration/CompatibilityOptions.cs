@@ -7,6 +7,23 @@ internal sealed class CompatibilityOptions
 
     public string JaasSection { get; set; } = "Server";
 
+    public string KerberosKeytab { get; set; } = "";
+
+    public string KerberosPrincipal { get; set; } = "";
+
+    public string KerberosConfig { get; set; } = "";
+
+    public string KerberosRealm { get; set; } = "";
+
+    public string KerberosNameRules { get; set; } = "DEFAULT";
+
+    public bool KerberosRemoveHost { get; set; }
+
+    public bool KerberosRemoveRealm { get; set; }
+
+    /// <summary>Gets a value indicating whether a file for SASL logins is specified.</summary>
+    public bool HasSasl => JaasFile.Length > 0 || KerberosKeytab.Length > 0;
+
     public string SaslSuperUsers { get; set; } = "";
 
     public string SaslSuperPassword { get; set; } = "";

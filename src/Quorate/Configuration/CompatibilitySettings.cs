@@ -10,16 +10,63 @@ internal static class CompatibilitySettings
             Text(
                 "jaasFile",
                 "FILE",
-                "the JAAS file with the users of SASL DIGEST-MD5; empty: SASL is disabled",
+                "the JAAS file with the Kerberos service, or with the users of SASL DIGEST-MD5",
                 (o, v) => o.Compatibility.JaasFile = v,
                 o => o.Compatibility.JaasFile
             ),
             Text(
                 "jaasSection",
                 "NAME",
-                "the section of jaasFile that lists the users",
+                "the section of jaasFile that configures the server",
                 (o, v) => o.Compatibility.JaasSection = v,
                 o => o.Compatibility.JaasSection
+            ),
+            Text(
+                "kerberosKeytab",
+                "FILE",
+                "the keytab for Kerberos logins of ZooKeeper clients; empty: the one in jaasFile, if any",
+                (o, v) => o.Compatibility.KerberosKeytab = v,
+                o => o.Compatibility.KerberosKeytab
+            ),
+            Text(
+                "kerberosPrincipal",
+                "NAME",
+                "the principal whose tickets are accepted; empty: the one in jaasFile, or the keytab's only principal",
+                (o, v) => o.Compatibility.KerberosPrincipal = v,
+                o => o.Compatibility.KerberosPrincipal
+            ),
+            Text(
+                "kerberosConfig",
+                "FILE",
+                "the krb5.conf of quorate serve; empty: KRB5_CONFIG, or /etc/krb5.conf",
+                (o, v) => o.Compatibility.KerberosConfig = v,
+                o => o.Compatibility.KerberosConfig
+            ),
+            Text(
+                "kerberosRealm",
+                "REALM",
+                "the default realm; empty: the one in krb5.conf, or else the principal's",
+                (o, v) => o.Compatibility.KerberosRealm = v,
+                o => o.Compatibility.KerberosRealm
+            ),
+            Text(
+                "kerberosNameRules",
+                "RULES",
+                "the auth_to_local rules, which give a principal its short name",
+                (o, v) => o.Compatibility.KerberosNameRules = v,
+                o => o.Compatibility.KerberosNameRules
+            ),
+            Flag(
+                "kerberosRemoveHost",
+                "omit the host from the identity of a Kerberos client",
+                (o, v) => o.Compatibility.KerberosRemoveHost = v,
+                o => o.Compatibility.KerberosRemoveHost
+            ),
+            Flag(
+                "kerberosRemoveRealm",
+                "omit the realm from the identity of a Kerberos client",
+                (o, v) => o.Compatibility.KerberosRemoveRealm = v,
+                o => o.Compatibility.KerberosRemoveRealm
             ),
             Text(
                 "saslSuperUsers",

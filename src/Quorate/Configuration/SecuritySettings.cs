@@ -23,7 +23,7 @@ internal static class SecuritySettings
         setting.Name switch
         {
             "users" => "every client that connects has all permissions",
-            "jaasFile" => "no client can log in with SASL",
+            "jaasFile" or "kerberosKeytab" => "no client can log in with SASL",
             "requiredAuthSchemes" => "ZooKeeper clients do not need to authenticate",
             "auditLog" => "no audit log is kept",
             "secureClientPort" => "there is no port for clients with TLS",

@@ -92,7 +92,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
             AddNotice(2, $"'members' is empty ({members.Given.Source}): this member forms a single-member cluster");
         NoteIgnored(1, ZooKeeperSetting.Ignored, "");
         NoteIgnored(2, ZooKeeperSetting.Encryption, "; see docs/run/security.md for TLS, and docs/zookeeper/zoo-cfg.md for --zoo-cfg");
-        NoteIgnored(2, ZooKeeperSetting.Login, "; see jaasFile, requiredAuthSchemes and tlsMembers; Kerberos is not supported");
+        NoteIgnored(2, ZooKeeperSetting.Login, "; see jaasFile, kerberosKeytab, requiredAuthSchemes and tlsMembers");
         NoteIgnored(2, ZooKeeperSetting.Revocation, "; a revoked certificate is accepted until it expires (docs/run/security.md)");
         NoteIgnored(2, ZooKeeperSetting.Audit, "; set auditLog=FILE to keep an audit log");
         if (_serveOnly.Count > 0)

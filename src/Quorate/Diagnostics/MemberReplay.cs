@@ -41,6 +41,7 @@ public static class MemberReplay
                 ("notes", new CallbackEventLog(note)),
                 ("process", new ProcessMetrics(_ => ReadProcessMetric(record), isReplay: true)),
                 ("credentials", new RecordedCredentials(record)),
+                ("kerberos", new RecordedKerberos(record)),
             ],
             DeterministicTypes = DeterministicTypes,
             Clock = now => clock.Now = now,
@@ -85,7 +86,20 @@ public static class MemberReplay
 
         public string NewNonce() => Digest(record);
 
+        public bool IsKerberos(ReadOnlySpan<byte> token) => Digest(record).Length > 0;
+
         public SaslResult Verify(string nonce, ReadOnlySpan<byte> response) => new(Digest(record), Digest(record));
+    }
+
+    /// <summary>Returns the results that <see cref="KerberosAcceptor"/> recorded.</summary>
+    private sealed class RecordedKerberos(RecordReader record) : IKerberos
+    {
+        public void Begin(long exchange, ReadOnlySpan<byte> token) { }
+
+        public KerberosStep? Take(long exchange) =>
+            ReadProcessMetric(record) == 0 ? null : new(Digest(record), Digest(record), Digest(record));
+
+        public void End(long exchange) { }
     }
 
     /// <summary>Discards audit events, which the original run has already written.</summary>

@@ -202,7 +202,13 @@ public sealed partial class QuorateMember : IRunnable
             MaxSessionTimeoutMillis = Options.MaxSessionTimeout,
             MaxClientCnxns = Options.MaxClientCnxns,
             SuperDigest = Options.SuperDigest,
-            Authentication = AuthenticationSettings.Open(Options, _runner.EventLog, _recording),
+            Authentication = AuthenticationSettings.Open(
+                Options,
+                _runner.EventLog,
+                _recording,
+                _runner.Network.Wakeup.Signal,
+                !OwnsProcess
+            ),
             FourLetterWords = Options.FourLetterWords,
             Digest = AuthenticationSettings.DigestFunction(Options.Compatibility, _recording),
             MaxRequestBytes = Options.JuteMaxBuffer,

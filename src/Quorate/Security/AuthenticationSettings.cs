@@ -22,8 +22,8 @@ internal static class AuthenticationSettings
             return $"requiredAuthSchemes: '{given.RequiredAuthSchemes}' is not allowed; it must list sasl, x509, digest or ip";
         if (required.Contains("x509") && !given.X509)
             return "requiredAuthSchemes: the scheme x509 is disabled: set x509=true";
-        if (!options.HasClientPort && (required.Length > 0 || given.JaasFile.Length > 0 || given.X509))
-            return "jaasFile, x509 and requiredAuthSchemes are not supported by a member that serves only HTTP: remove these settings";
+        if (!options.HasClientPort && (required.Length > 0 || given.HasSasl || given.X509))
+            return "a member that serves only HTTP does not support jaasFile, kerberosKeytab, x509 and requiredAuthSchemes: remove them";
         string? needsTrust =
             required.Length > 0 ? "requiredAuthSchemes"
             : given.SaslSuperUsers.Length > 0 ? "saslSuperUsers"
@@ -39,7 +39,7 @@ internal static class AuthenticationSettings
         options.Compatibility switch
         {
             { RequiredAuthSchemes.Length: > 0 } => AnonymousAccess.None,
-            { DataDir.Length: > 0 } or { JaasFile.Length: > 0 } or { X509: true } => AnonymousAccess.DataOnly,
+            { DataDir.Length: > 0 } or { HasSasl: true } or { X509: true } => AnonymousAccess.DataOnly,
             _ => AnonymousAccess.Unrestricted,
         };
 
@@ -78,29 +78,46 @@ internal static class AuthenticationSettings
         ListOf(given.RequiredAuthSchemes) is [_, ..] required && Array.TrueForAll(required, static scheme => scheme is "sasl" or "x509");
 
     public static AclSchemes SchemesOf(CompatibilityOptions given, AuthenticationRules rules) =>
-        (given.SaslAcls || rules.Sasl is not null ? AclSchemes.Sasl : AclSchemes.None) | (given.X509 ? AclSchemes.X509 : AclSchemes.None);
+        (given.SaslAcls || rules.Sasl is not null || rules.Kerberos is not null ? AclSchemes.Sasl : AclSchemes.None)
+        | (given.X509 ? AclSchemes.X509 : AclSchemes.None);
 
     /// <summary>Reads the JAAS file, logs a warning for each setting without effect, and returns the rules for ZooKeeper clients.</summary>
     /// <exception cref="QuorateConfigurationException">The JAAS file cannot be used, or no client could be admitted.</exception>
-    public static AuthenticationRules Open(QuorateOptions options, IEventLog eventLog, Recording? recording = null)
+    public static AuthenticationRules Open(
+        QuorateOptions options,
+        IEventLog eventLog,
+        Recording? recording = null,
+        Action? wake = null,
+        bool isEmbedded = false
+    )
     {
         var given = options.Compatibility;
         var users = JaasFile.UsersOf(given);
         string[] required = ListOf(given.RequiredAuthSchemes);
-        if (required is ["sasl"] && users is not { Count: > 0 })
+        var kerberos = KerberosSettings.Open(given, eventLog, isEmbedded) is var (keys, names)
+            ? new KerberosAcceptor(keys, names, eventLog, recording, wake)
+            : null;
+        if (required is ["sasl"] && kerberos is null && users is not { Count: > 0 })
         {
             throw new QuorateConfigurationException(
                 "requiredAuthSchemes: SASL is required, but there are no users: "
-                    + $"set jaasFile to a file that has user_NAME options in its section '{given.JaasSection}'"
+                    + $"set kerberosKeytab, or set jaasFile to a file that has user_NAME options in its section '{given.JaasSection}'"
             );
         }
-        foreach (string warning in Warnings(options, users))
+        foreach (
+            string warning in (kerberos is null ? DigestWarnings(given, users) : KerberosWarnings(given, users)).Concat(Warnings(options))
+        )
             eventLog.Log(LogEvent.Setting, 2, warning);
+        if (kerberos is not null)
+            recording?.Name("kerberos", kerberos);
+        else if (users is { Count: > 0 })
+            eventLog.Log(LogEvent.Setting, 1, "SASL uses DIGEST-MD5, for which current Java clients need -Dzookeeper.fips-mode=false");
         var credentials = new MemberCredentials(users ?? new Dictionary<string, string>(), recording);
         recording?.Name("credentials", credentials);
         return new AuthenticationRules
         {
-            Sasl = users is null ? null : credentials,
+            Sasl = users is null || kerberos is not null ? null : credentials,
+            Kerberos = kerberos,
             X509 = given.X509 ? credentials : null,
             RequiredSchemes = required,
             KeyNeedsLogin = options.Users.Length > 0 && SecretSettings.AuthenticatesClients(options),
@@ -119,15 +136,30 @@ internal static class AuthenticationSettings
             : recording.Name<Func<string, string>>("digest", shown => recording.Digest(PasswordDigest.Of(shown, algorithm)));
     }
 
-    private static IEnumerable<string> Warnings(QuorateOptions options, IReadOnlyDictionary<string, string>? users)
+    private static IEnumerable<string> KerberosWarnings(CompatibilityOptions given, IReadOnlyDictionary<string, string>? users)
     {
-        var given = options.Compatibility;
+        if (users is { Count: > 0 } || given.SaslSuperPassword.Length > 0)
+            yield return "SASL passwords have no effect: as in ZooKeeper, a member with Kerberos does not accept DIGEST-MD5";
+        foreach (string user in ListOf(given.SaslSuperUsers))
+            if (!given.KerberosRemoveRealm && !user.Contains('@', StringComparison.Ordinal))
+                yield return $"saslSuperUsers: no client has the identity {user}; add its realm, or set kerberosRemoveRealm=true";
+    }
+
+    private static IEnumerable<string> DigestWarnings(CompatibilityOptions given, IReadOnlyDictionary<string, string>? users)
+    {
+        if (given.KerberosPrincipal.Length > 0)
+            yield return "kerberosPrincipal has no effect: set kerberosKeytab";
         if (given.JaasFile.Length > 0 && users is not { Count: > 0 })
             yield return $"jaasFile: no client can log in with SASL: {given.JaasFile} has no section '{given.JaasSection}' with users";
         if (given.SaslSuperPassword.Length > 0 && users?.ContainsKey(JaasFile.Super) != true)
             yield return "saslSuperPassword has no effect, because jaasFile has no option user_super";
         foreach (string user in ListOf(given.SaslSuperUsers).Where(user => users?.ContainsKey(user) != true))
             yield return $"saslSuperUsers: {user} cannot log in, because jaasFile has no option user_{user}";
+    }
+
+    private static IEnumerable<string> Warnings(QuorateOptions options)
+    {
+        var given = options.Compatibility;
         if (given.X509SuperUser.Length > 0 && !given.X509)
             yield return "x509SuperUser has no effect: set x509=true";
         if (!given.CheckAcls)

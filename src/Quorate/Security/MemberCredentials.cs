@@ -13,6 +13,8 @@ internal sealed class MemberCredentials(IReadOnlyDictionary<string, string> pass
 
     public string NewNonce() => Recorded(Convert.ToBase64String(RandomNumberGenerator.GetBytes(NonceBytes)));
 
+    public bool IsKerberos(ReadOnlySpan<byte> token) => Recorded(KerberosToken.RequestOf(token).IsEmpty ? "" : "GSSAPI").Length > 0;
+
     public SaslResult Verify(string nonce, ReadOnlySpan<byte> response)
     {
         var result = DigestMd5.Verify(nonce, response, passwords);

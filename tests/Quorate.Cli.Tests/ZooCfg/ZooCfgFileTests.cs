@@ -22,7 +22,7 @@ public class ZooCfgFileTests : ZooCfgFixture
     [InlineData("06", "", "quorums=zones:1=g1*10,2=g1*1,3=g1*1 protocol=zab checkAcls=true jute.maxbuffer=8388608")]
     [InlineData("07", "", "zookeeper=127.0.0.1:17181 secureClientPort=0.0.0.0:17182 tlsMembers=~/07/trust.p12 x509=true")]
     [InlineData("08", "", "id=3 zookeeper=0.0.0.0:17181 checkAcls=false allowReconfig=true minSessionTimeout=4000")]
-    [InlineData("09", "Kerberos is not supported", "members=1=127.0.0.1:17318,2=127.0.0.2:17318,3=127.0.0.3:17318 saslAcls=true")]
+    [InlineData("09", "Kerberos needs a JAAS file", "members=1=127.0.0.1:17318,2=127.0.0.2:17318,3=127.0.0.3:17318 saslAcls=true")]
     [InlineData("11", "dataDir is not set", "zookeeper=none")]
     [InlineData("12", "", "members= adminServer=0.0.0.0:17080")]
     [InlineData("13", "a comment needs a line of its own", "zookeeper=0.0.0.0:17181")]

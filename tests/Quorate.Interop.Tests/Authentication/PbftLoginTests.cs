@@ -10,4 +10,11 @@ public sealed class PbftLoginTests
         using var logins = new LoginTests();
         logins.LogInWithoutOneMember("pbft", 4);
     }
+
+    [NeedsFact(Needs.Kerberos)]
+    public void Kazoo_logs_in_with_Kerberos()
+    {
+        using var logins = new KerberosTests();
+        logins.LogInWithPbft();
+    }
 }

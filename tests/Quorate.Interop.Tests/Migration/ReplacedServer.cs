@@ -6,7 +6,7 @@ internal sealed class ReplacedServer : ServerProcess
     private const string Logger = "/usr/share/java/slf4j-api.jar:/usr/share/java/slf4j-simple.jar:";
     private static readonly string[] s_folders = ["data", "log"];
     private readonly string _classPath;
-    private readonly string[] _flags;
+    private readonly List<string> _flags;
 
     private ReplacedServer(string root, int id, string servers, string classPath)
         : base(Path.Join(root, "server" + id), id, Ports.Free())
@@ -76,6 +76,8 @@ internal sealed class ReplacedServer : ServerProcess
             $"{prefix}.trustStore.location={root}/trust.jks",
             $"{prefix}.trustStore.password=changeit",
         ];
+
+    public void AddFlags(params string[] flags) => _flags.AddRange(flags);
 
     /// <summary>Reads ZooKeeper's files, by their paths below the server's directory.</summary>
     public Dictionary<string, byte[]> ReadFiles() =>

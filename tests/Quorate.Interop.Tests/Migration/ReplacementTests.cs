@@ -9,6 +9,7 @@ public sealed class ReplacementTests : IDisposable
     private readonly string _root = Scratch.NewDirectory("migration");
     private readonly List<(ChildProcess Process, string Directory)> _clients = [];
     private ReplacedServer[] _servers = [];
+    private KerberosRealms? _realms;
 
     /// <summary>Gets the signals that stop ZooKeeper and Quorate. ZooKeeperExportTests exports from killed members in every run.</summary>
     public static TheoryData<int, int> Signals =>
@@ -26,22 +27,32 @@ public sealed class ReplacementTests : IDisposable
     [InlineData(ChildProcess.SigTerm)]
     public void ZooKeeper_3_9_is_replaced_and_returns(int signal) => Replace(Java.ZooKeeper39, signal, signal);
 
+    [NeedsFact(Needs.ZooKeeper | Needs.Kerberos), Trait("Tier", "Full")]
+    public void ZooKeeper_with_Kerberos_is_replaced_and_returns()
+    {
+        _realms = new KerberosRealms();
+        Replace(Java.ZooKeeper38, ChildProcess.SigKill, ChildProcess.SigTerm);
+    }
+
     public void Dispose()
     {
         _clients.ForEach(static client => client.Process.Dispose());
         foreach (var server in _servers)
             server.Dispose();
+        _realms?.Dispose();
     }
 
     private void Replace(string classPath, int zooKeeperSignal, int quorateSignal)
     {
         _servers = ReplacedServer.Create(_root, classPath, 0, 1, 200); // sessions of server 200 have negative ids
+        if (_realms is not null)
+            UseKerberos(_realms);
         var load = new WriteLoad(_servers);
         StartServers(quorate: false);
         StartClients(classPath);
         Step("start");
         _ = _servers[0].Run(0, "settings");
-        _ = _servers[0].Run(0, "import", "--dry-run");
+        Assert.DoesNotContain("entry sasl:", _servers[0].Run(0, "import", "--dry-run"), StringComparison.Ordinal);
 
         load.RunAndStopServers(zooKeeperSignal);
         var files = _servers.Select(CopyFiles).ToArray();
@@ -63,6 +74,15 @@ public sealed class ReplacementTests : IDisposable
 
         _servers[0].Kill();
         Assert.Contains("zxid", _servers[0].Run(2, "serve", "--import"), StringComparison.Ordinal);
+    }
+
+    private void UseKerberos(KerberosRealms realms)
+    {
+        string sections = realms.JaasSection("Server", "zookeeper/localhost@HOME", "service.keytab") + realms.JaasSection("Client", "app");
+        File.WriteAllText(Path.Join(_root, "server.jaas"), sections);
+        realms.Shell("kinit -kt client.keytab other");
+        foreach (var server in _servers)
+            server.AddFlags(realms.JavaOption, "-Dzookeeper.kerberos.removeRealmFromPrincipal=true");
     }
 
     private void StartServers(bool quorate)
@@ -87,20 +107,26 @@ public sealed class ReplacementTests : IDisposable
             "-Dzookeeper.client.secure=true",
             "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
             "-Dzookeeper.extendedTypesEnabled=true",
-            "-Dzookeeper.fips-mode=false",
+            _realms?.JavaOption ?? "-Dzookeeper.fips-mode=false",
             $"-Djava.security.auth.login.config={_root}/server.jaas",
             Path.Join(s_sources, "Witness.java"),
             string.Join(',', _servers.Select(static server => "127.0.0.1:" + server.SecurePort)),
             .. _servers.Select(CopyOf),
         ]);
         string plainPorts = string.Join(',', _servers.Select(static server => server.Address));
-        StartClient([Prerequisites.Python, "-B", Path.Join(s_sources, "witness.py"), plainPorts]);
+        StartClient([
+            Prerequisites.Python,
+            "-B",
+            Path.Join(s_sources, "witness.py"),
+            plainPorts,
+            _realms is null ? "DIGEST-MD5" : "GSSAPI",
+        ]);
     }
 
     private void StartClient(string[] command)
     {
         string directory = Scratch.NewDirectory("client");
-        _clients.Add((ChildProcess.Start(command, new ChildOptions { WorkingDirectory = directory }), directory));
+        _clients.Add((ChildProcess.Start(command, (_realms?.Options ?? new()) with { WorkingDirectory = directory }), directory));
     }
 
     /// <summary>Triggers a step with a file. The clients take turns, because kazoo changes nodes that the Java client compares.</summary>

@@ -7,9 +7,12 @@ lost, seen = [], []
 
 
 def connect(user):
-    client = KazooClient(sys.argv[1], timeout=40, connection_retry={"max_tries": -1, "max_delay": 0.5},
+    servers, login = sys.argv[1], {"username": user, "password": user + "-secret"}
+    if sys.argv[2] == "GSSAPI":
+        servers, login = servers.replace("127.0.0.1", "localhost"), {"principal": user + "@HOME"}
+    client = KazooClient(servers, timeout=40, connection_retry={"max_tries": -1, "max_delay": 0.5},
                          command_retry={"max_tries": -1, "max_delay": 0.5},
-                         sasl_options={"mechanism": "DIGEST-MD5", "username": user, "password": user + "-secret"})
+                         sasl_options={"mechanism": sys.argv[2], **login})
     client.add_listener(lambda state: lost.append(user) if state == "LOST" else None)
     client.start(30)
     return client

@@ -45,6 +45,9 @@ public enum Needs
     /// <summary>The Kubernetes API server, etcd and their clients.</summary>
     Kubernetes = (1 << 25) | Helm,
     Sdk8 = 1 << 26,
+
+    /// <summary>MIT's KDC and its tools, and kazoo with GSSAPI.</summary>
+    Kerberos = (1 << 29) | KazooSasl,
 }
 
 /// <summary>A fact that is skipped if a prerequisite is missing. With CI=true, it runs and fails instead.</summary>

@@ -18,6 +18,8 @@ public static class Prerequisites
         (Needs.Python, () => File.Exists(Python), "python3 (Debian package python3)"),
         (Needs.Kazoo, () => Directory.Exists($"{PythonPackages}/kazoo"), "kazoo (Debian package python3-kazoo)"),
         (Needs.KazooSasl, () => Directory.Exists($"{PythonPackages}/puresasl"), "pure-sasl (Debian package python3-pure-sasl)"),
+        (Needs.Kerberos, () => File.Exists("/usr/sbin/kadmin.local"), "a KDC (Debian packages krb5-kdc, krb5-admin-server and krb5-user)"),
+        (Needs.Kerberos, () => Directory.GetFiles(PythonPackages, "kerberos.*").Length > 0, "pykerberos (Debian package python3-kerberos)"),
         (Needs.CommandLineC, () => File.Exists(CliMt), "cli_mt (Debian package zookeeper-bin)"),
         (Needs.CommandLineJava, () => File.Exists(Java.Program), "java (Debian package default-jre-headless)"),
         (Needs.CommandLineJava, () => File.Exists(ZkCli), "zkCli.sh (Debian package zookeeper)"),

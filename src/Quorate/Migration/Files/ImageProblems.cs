@@ -25,12 +25,14 @@ internal static class ImageProblems
         if (!options.Compatibility.CheckAcls)
             return [];
         var users = JaasFile.UsersOf(options.Compatibility);
+        bool hasKerberos = JaasFile.KerberosOf(options.Compatibility) is not null;
         var uses = new (int Nodes, int First)[image.Acls.Count];
         for (int node = image.NodeCount - 1; node >= 0; node--)
             uses[image[node].Acl] = (uses[image[node].Acl].Nodes + 1, node);
         var unusable =
             from list in image.Acls.Index()
             from identity in list.Item.Select(entry => (entry.Scheme, entry.Id)).Distinct()
+            where !(hasKerberos && identity.Scheme == "sasl")
             let reason = WhyUnsatisfiable(identity.Scheme, identity.Id, users, AcceptsCertificates(options))
             where reason is not null
             group uses[list.Index] by (Name: Printable(identity.Scheme, identity.Id), Reason: reason);

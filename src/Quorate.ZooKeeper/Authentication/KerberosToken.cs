@@ -1,0 +1,21 @@
+using System.Formats.Asn1;
+
+namespace Quorate.ZooKeeper;
+
+/// <summary>Recognizes the first token of a Kerberos login (RFC 4121, section 4.1).</summary>
+internal static class KerberosToken
+{
+    /// <summary>Twice the largest ticket of Active Directory.</summary>
+    public const int MaxBytes = 128 * 1024;
+
+    /// <summary>Gets the object identifier of Kerberos 5, followed by the type of an AP-REQ message.</summary>
+    private static ReadOnlySpan<byte> Header => [0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02, 0x01, 0x00];
+
+    /// <summary>Returns the AP-REQ message in a token. It is empty for every other mechanism, including SPNEGO and NTLM.</summary>
+    public static ReadOnlySpan<byte> RequestOf(ReadOnlySpan<byte> token) =>
+        token is [0x60, ..]
+        && AsnDecoder.TryReadEncodedValue(token, AsnEncodingRules.DER, out _, out int start, out _, out _)
+        && token[start..].StartsWith(Header)
+            ? token[(start + Header.Length)..]
+            : [];
+}

@@ -1,0 +1,59 @@
+namespace Quorate.Hosting;
+
+/// <summary>The keys of the member's principal. They follow the keytab file, and remain while that file cannot be used.</summary>
+internal sealed class ServiceKeys
+{
+    private readonly string _path;
+    private readonly IEventLog _eventLog;
+    private List<KeytabEntry> _entries = [];
+    private string? _problem;
+
+    /// <param name="principal">A name with or without a realm. An empty name or <c>*</c> selects the keytab's only principal.</param>
+    /// <param name="realm">The default realm, or an empty string if there is none.</param>
+    /// <exception cref="FormatException">The keytab cannot be read, or has no key of the principal.</exception>
+    public ServiceKeys(string path, string principal, string realm, IEventLog eventLog)
+    {
+        _path = Path.GetFullPath(path);
+        _eventLog = eventLog;
+        if (Reload() is { } problem)
+            throw new FormatException($"{problem}; specify the service's keytab, and let the user '{Environment.UserName}' read it");
+        bool isAny = principal is "" or "*";
+        if (!isAny && realm.Length > 0 && !principal.Contains('@', StringComparison.Ordinal))
+            principal += "@" + realm;
+        string[] names = [.. _entries.Select(static entry => entry.Principal).Distinct()];
+        string[] matches = Array.FindAll(names, name => isAny || name == principal || name.Split('@')[0] == principal);
+        if (matches.Length != 1)
+        {
+            throw new FormatException(
+                $"the keytab {_path} has {(matches.Length == 0 ? $"no key of '{principal}'" : "several principals")}; use another keytab, "
+                    + $"or set kerberosPrincipal or the JAAS option principal to one of its principals: {string.Join(", ", names)}"
+            );
+        }
+        Principal = matches[0];
+    }
+
+    public string Principal { get; }
+
+    /// <summary>Reads the file, and returns the current keys.</summary>
+    public List<KeytabEntry> Read()
+    {
+        string? problem = Reload();
+        if (problem is not null && problem != _problem)
+            _eventLog.Log(LogEvent.Setting, 2, $"Kerberos: {problem}; the previous keys stay in use until the file is repaired");
+        _problem = problem;
+        return _entries.FindAll(entry => entry.Principal == Principal);
+    }
+
+    private string? Reload()
+    {
+        try
+        {
+            _entries = Keytab.Parse(File.ReadAllBytes(_path));
+            return null;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
+        {
+            return $"cannot read the keytab {_path}: {error.Message.TrimEnd('.')}";
+        }
+    }
+}
