@@ -111,7 +111,7 @@ internal static class Limits
     /// <summary>Maximum bytes of requests that may wait on one connection.</summary>
     public const int MaxParkedBytes = 1024 * 1024;
 
-    /// <summary>Maximum bytes of unread responses per client. Further responses wait until the client reads.</summary>
+    /// <summary>Maximum bytes of unread responses per client. A ZooKeeper client's further requests are received, and wait.</summary>
     public const int MaxAheadBytes = 1024 * 1024;
 
     /// <summary>Maximum bytes of watch events queued for one client. A client that exceeds it is disconnected.</summary>

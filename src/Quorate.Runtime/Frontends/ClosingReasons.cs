@@ -29,6 +29,9 @@ internal static class ClosingReasons
     public const string AuthRequired = "it sent a request before it authenticated with one of the requiredAuthSchemes";
     public const string UnknownOperation = "it requested an unknown operation";
     public const string NotReading = "it is not reading its responses";
+    public const string PipelineFull =
+        "it sends requests without reading its responses, and the memory for them is used up: "
+        + "keep fewer requests in flight, or raise clientMemoryBudget";
     public const string EventBacklog = "it reads more slowly than watch events arrive";
     public const string MemberBacklog =
         "unread responses use too much of this member's memory, and this client has been stalled the longest";

@@ -22,6 +22,7 @@ internal sealed class OutputBacklog(ServingLimits options)
     private readonly List<PacedConnection> _clients = [];
     private readonly long _maxBytes = Math.Min(options.MaxUnsentMemberBytes, options.Memory.Output);
     private long _nextCheck;
+    private long _readAheadWake = Instant.Never;
     private long _written;
 
     /// <summary>Gets the unread bytes up to which a connection still gets new responses.</summary>
@@ -34,7 +35,7 @@ internal sealed class OutputBacklog(ServingLimits options)
     public long NextWake =>
         IsFlooded ? 0
         : _clients.Count > ManyClients ? _nextCheck
-        : Instant.Never;
+        : _readAheadWake;
 
     /// <summary>
     /// Gets a value indicating whether this turn has written as much as all clients together may leave unread. One change can be due to
@@ -64,6 +65,7 @@ internal sealed class OutputBacklog(ServingLimits options)
         if (_clients.Count == 0 || (_clients.Count > ManyClients && now.Micros < _nextCheck))
             return;
         _nextCheck = now.Micros + ((long)_clients.Count * MicrosEach);
+        _readAheadWake = Instant.Never;
         long total = 0;
         int kept = 0;
         for (int i = 0; i < _clients.Count; i++)
@@ -76,6 +78,7 @@ internal sealed class OutputBacklog(ServingLimits options)
                 continue;
             }
             total += client.UnreadBytes;
+            _readAheadWake = Math.Min(_readAheadWake, client.ReadAheadWake);
             _clients[kept++] = client;
         }
         _clients.RemoveRange(kept, _clients.Count - kept);

@@ -62,6 +62,9 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
 
     private const int LargeRequestBytes = 16 * 1024;
 
+    /// <summary>How long a client must have read nothing before the member assumes that it is blocked in a send.</summary>
+    private const long ReadAheadMicros = 20_000;
+
     private protected readonly ClientResources _shares = shares;
     private protected readonly Connection _connection = connection;
     private protected readonly ISessions _sessions = sessions;
@@ -124,6 +127,15 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
 
     /// <summary>Gets the size of the requests that were read and are still held.</summary>
     private protected virtual int ParkedBytes => 0;
+
+    /// <summary>Gets whether <see cref="OnBytes"/> has parked requests to answer, even while the socket is not read.</summary>
+    private protected virtual bool HasQueued => false;
+
+    /// <summary>Gets whether clients of this protocol may stop reading while they send.</summary>
+    private protected virtual bool MayBlockInSend => false;
+
+    /// <summary>Gets the size of the requests that were set aside while <see cref="IsReadingAhead"/>.</summary>
+    private protected virtual int ReadAheadBytes => 0;
 
     private protected virtual void CatchUp() { }
 
@@ -197,7 +209,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     private protected void HoldInput(int bytes)
     {
         _unhandled = bytes;
-        if (_stage != Stage.Gone && !_shares.Memory.HoldInput(ref _input, bytes + ParkedBytes))
+        if (_stage != Stage.Gone && !_shares.Memory.HoldInput(ref _input, bytes + ParkedBytes + ReadAheadBytes))
             Disconnect(2, Memory.ClientMemory.InputFull);
     }
 
@@ -290,10 +302,10 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         if ((_hold & reason) == 0 || _stage == Stage.Gone)
             return;
         _hold &= ~reason;
-        if (_hold != Hold.None)
-            return;
-        _connection.Reading = true;
-        _connection.Again();
+        if (_hold == Hold.None)
+            _connection.Reading = true;
+        if (_hold == Hold.None || HasQueued) // answering them may end the remaining holds
+            _connection.Again();
     }
 
     /// <summary>Checks whether all requests must wait, and if so charges the input that stays unhandled.</summary>
@@ -396,6 +408,45 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
                 CatchUp();
             Release(Hold.Output);
         }
+        UpdateReadAhead();
+    }
+
+    // ---- Reading ahead (sessions.md §7.2)
+
+    /// <summary>Gets whether the socket is read although no request can be handled.</summary>
+    private protected bool IsReadingAhead => _hold != Hold.None && _connection.Reading;
+
+    /// <summary>Gets the time at which <see cref="UpdateReadAhead"/> may decide differently, even without any input.</summary>
+    internal long ReadAheadWake =>
+        !WaitsForClient || IsReadingAhead ? Instant.Never
+        : ReadAt + ReadAheadMicros > _shares.Now ? ReadAt + ReadAheadMicros
+        : ReadAt + StallTimeoutMicros / 2;
+
+    private bool WaitsForClient =>
+        (_hold & (Hold.Output | Hold.Answer)) != 0 && _stage == Stage.Open && Unsent > 0 && MayBlockInSend && !_sessions.IsSilent;
+
+    /// <summary>
+    /// Keeps receiving from a client that does not read, because it may read only after its send has completed. When the memory for that
+    /// is used up, a client that still reads nothing is disconnected before it gives up, so that the log names the cause.
+    /// </summary>
+    private protected void UpdateReadAhead()
+    {
+        if (_hold == Hold.None || _stage != Stage.Open)
+            return;
+        long stalled = _shares.Now - ReadAt;
+        bool isNeeded = WaitsForClient && (stalled >= ReadAheadMicros || ReadAheadBytes > 0);
+        bool reads = isNeeded && _shares.Memory.MayReadAhead(_input);
+        if (reads != _connection.Reading)
+            _connection.Reading = reads;
+        if (isNeeded && !reads && stalled >= StallTimeoutMicros / 2)
+            Disconnect(2, ClosingReasons.PipelineFull, string.Create(CultureInfo.InvariantCulture, $" ({_input:N0} bytes are waiting)"));
+    }
+
+    /// <summary>Counts requests that were set aside as progress. The client's pings wait behind them.</summary>
+    private protected void OnReadAhead()
+    {
+        ReadAt = _shares.Now;
+        _sessions.Touch(this);
     }
 
     /// <summary>
@@ -421,7 +472,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
 
     private protected void Flush()
     {
-        if (_input > 0 && _unhandled + ParkedBytes < _input)
+        if (_input > 0 && _unhandled + ParkedBytes + ReadAheadBytes < _input)
             HoldInput(_unhandled); // parked requests were answered
         if (_stage == Stage.Gone || _connection.Output.Length + HeldBytes == 0)
             return;

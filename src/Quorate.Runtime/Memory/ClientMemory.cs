@@ -24,6 +24,8 @@ internal sealed class ClientMemory(MemoryLimits limits)
     /// <summary>The number of connections from the member's own machine that are accepted beyond the limit.</summary>
     public const int LocalConnections = 64;
 
+    private const int MaxReadAheadBytes = 512 * 1024 * 1024;
+
     public const string WatchesFull =
         "this member's memory for watches, follows and subscriptions is used up: close some, or raise clientMemoryBudget";
 
@@ -100,6 +102,12 @@ internal sealed class ClientMemory(MemoryLimits limits)
         held = bytes;
         return true;
     }
+
+    /// <summary>
+    /// Determines whether more requests may be received from a client that is not reading. All such clients leave half of the input budget
+    /// to the others, and each takes at most three quarters of what they have left for it.
+    /// </summary>
+    public bool MayReadAhead(int held) => held < MaxReadAheadBytes && Input + held / 3 < limits.Input / 2;
 
     /// <summary>Charges a new connection. Returns <see langword="false"/> if it must be closed.</summary>
     public bool TryAddConnection(bool isSecure, bool isLocal)

@@ -13,6 +13,7 @@ internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connectio
     private const int MinSlice = 16 * 1024;
 
     private LongAnswer? _firstLong;
+    private ReadAheadQueue? _readAhead;
 
     public sealed override bool ExpiresAtTimeout => true;
 
@@ -27,6 +28,10 @@ internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connectio
     private protected LongAnswer? LastLongResponse { get; private set; }
 
     private protected sealed override bool IsBehind => _firstLong is not null;
+
+    private protected sealed override bool MayBlockInSend => true;
+
+    private protected sealed override int ReadAheadBytes => _readAhead?.Bytes ?? 0;
 
     private protected sealed override long BehindBytes
     {
@@ -138,8 +143,31 @@ internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connectio
         return false;
     }
 
-    private protected void DropLongResponses()
+    /// <summary>Handles the first request, and returns its size, or 0 if it is incomplete or must wait.</summary>
+    private protected abstract int TakeRequest(ReadOnlySpan<byte> bytes);
+
+    /// <summary>Handles the requests that were set aside. Returns true if none is left.</summary>
+    private protected bool TakeReadAhead()
     {
+        while (_readAhead is { Bytes: > 0 } waiting && _stage == Stage.Open && TakeRequest(waiting.Head) is > 0 and var taken)
+            waiting.Consume(taken);
+        return ReadAheadBytes == 0;
+    }
+
+    /// <summary>Sets requests aside while the client is not reading, and returns their size.</summary>
+    private protected int ReadAhead(ReadOnlySpan<byte> unhandled)
+    {
+        if (unhandled.Length < ReadAheadQueue.MinBytes || _stage != Stage.Open || !IsReadingAhead)
+            return 0;
+        int taken = (_readAhead ??= new()).Add(unhandled);
+        if (taken > 0)
+            OnReadAhead();
+        return taken;
+    }
+
+    private protected void DropBuffers()
+    {
+        _readAhead = null;
         while (_firstLong is { } answer)
         {
             _firstLong = answer.Next;

@@ -48,7 +48,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
 
     private protected override int ParkedBytes => (_queue?.WaitingBytes ?? 0) + _identities.Encoded.Length;
 
-    private bool HasQueued => _queue is { Count: > 0 };
+    private protected override bool HasQueued => _queue is { Count: > 0 };
 
     /// <summary>Appends the connection's line in <c>stat</c> or, if <paramref name="whole"/> is set, in <c>cons</c>.</summary>
     internal void Describe(StringBuilder text, bool whole)
@@ -75,7 +75,8 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         BeginTurn();
         Drain();
         int used = 0;
-        while (used < bytes.Length && _stage < Stage.Ending)
+        bool isNext = TakeReadAhead();
+        while (isNext && used < bytes.Length && _stage < Stage.Ending)
         {
             int took = _stage switch
             {
@@ -93,9 +94,11 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         if (Mutants.On(Mutant.TouchBehindHandshake) && _stage == Stage.Handshaking && used < bytes.Length)
             _sessions.Touch(this);
 #endif
+        used += ReadAhead(bytes[used..]);
         if (TouchIfArriving(bytes.Length - used))
             AnswerPendingPing();
         HoldInput(bytes.Length - used);
+        UpdateReadAhead();
         _turnGranted = false;
         Flush();
         return _stage >= Stage.Ending || _inputEnded ? bytes.Length : used;
@@ -120,7 +123,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         _audit?.Leave();
         _identities.Leave();
         ReturnQueue();
-        DropLongResponses();
+        DropBuffers();
         Frontend.Forget(this);
     }
 
@@ -207,7 +210,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         Release(Hold.Handshake);
     }
 
-    private int TakeRequest(ReadOnlySpan<byte> bytes)
+    private protected override int TakeRequest(ReadOnlySpan<byte> bytes)
     {
         if (_inputEnded)
             return bytes.Length;

@@ -1,0 +1,104 @@
+using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Memory;
+using Quorate.ZooKeeper.Tests.Support;
+
+namespace Quorate.ZooKeeper.Tests;
+
+/// <summary>Tests that a client and the member never wait for each other (sessions.md §7.2).</summary>
+public sealed class PipeliningTests
+{
+    /// <summary>The number of writes that fit into three eighths of the smallest input budget.</summary>
+    private const int WritesAtLimit = 63;
+
+    private static readonly string s_data = new('x', 100_000);
+    private readonly TestServer _server = new(new FrontendOptions { Memory = new(MemoryLimits.Max, 64 * MemoryLimits.Mebibyte) });
+
+    [Theory]
+    [InlineData(60_000)]
+    [InlineData(500_000)] // written in slices
+    public void A_client_that_sends_up_to_the_limit_before_it_reads_gets_all_replies_in_order(int nodeBytes)
+    {
+        _server.AddNode("/n", new byte[nodeBytes]);
+        var client = Stall();
+        Assert.Equal(WritesAtLimit, Send(client, WritesAtLimit));
+        var replies = ReadAll(client);
+        Assert.Equal(Enumerable.Range(1, 40 + WritesAtLimit), replies.Select(static r => r.Xid));
+        Assert.All(replies.Take(40), static r => Assert.Equal(0, r.Stat.Version));
+        Assert.Equal(WritesAtLimit, replies[^1].Stat.Version);
+        Assert.Equal(0, _server.Frontend.Shares.Memory.Input);
+    }
+
+    [Fact]
+    public void A_client_past_the_limit_is_disconnected_with_the_cause_and_others_still_pipeline()
+    {
+        _server.AddNode("/n", new byte[100_000]);
+        var greedy = Stall();
+        Assert.Equal(WritesAtLimit, Send(greedy, 200));
+        var other = Stall();
+        Assert.Equal(10, Send(other, 10));
+        Assert.Equal(50, ReadAll(other).Count);
+        Assert.False(greedy.IsClosed);
+        _server.Advance(greedy.Timeout / 2);
+        _server.Turn();
+        Assert.True(greedy.IsClosed);
+        Assert.Contains(ClosingReasons.PipelineFull, Assert.Single(_server.DisconnectLines), StringComparison.Ordinal);
+        Assert.Equal(0, _server.Frontend.Shares.Memory.Input);
+    }
+
+    [Fact]
+    public void Reads_that_fill_the_queue_behind_a_write_continue_when_the_client_reads()
+    {
+        _server.AddNode("/n", new byte[60_000]);
+        var client = _server.Connect();
+        _server.Sessions.AppliesImmediately = false;
+        client.PostCreate("/other");
+        for (int i = 0; i < 100; i++)
+            client.Post(OpCode.GetData, RawClient.PathFlag("/n"));
+        Run(5);
+        _server.Sessions.ApplyAll();
+        Run(10);
+        Assert.Equal(101, ReadAll(client).Count);
+    }
+
+    private RawClient Stall()
+    {
+        var client = _server.Connect();
+        for (int i = 0; i < 40; i++)
+            client.Post(OpCode.GetData, RawClient.PathFlag("/n"));
+        Run(50);
+        return client;
+    }
+
+    /// <summary>Sends writes for as long as the member receives them, and returns their number.</summary>
+    private int Send(RawClient client, int writes)
+    {
+        int sent = 0;
+        for (; sent < writes && client.Connection.Reading; sent++)
+        {
+            client.Post(OpCode.SetData, RawClient.Set("/n", s_data));
+            Run(1);
+        }
+        return sent;
+    }
+
+    private List<Frame> ReadAll(RawClient client)
+    {
+        var received = new ByteWriter();
+        for (int turn = 0; turn < 500; turn++)
+        {
+            received.Bytes(client.Connection.Read(int.MaxValue));
+            Run(1);
+        }
+        client.Connection.Output.Bytes(received.Written);
+        return client.TakeFrames();
+    }
+
+    private void Run(int turns)
+    {
+        for (int i = 0; i < turns; i++)
+        {
+            _server.Advance(1);
+            _server.Turn();
+        }
+    }
+}
