@@ -51,6 +51,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         Seed = source;
         Notes = eventLog;
         _kind = kind;
+        ReadOnly = options.ReadOnlyAfterMicros is { } delay ? new Frontends.ReadOnlyMode(this, delay) : null;
     }
 
     /// <summary>Creates a member that serves clients.</summary>
@@ -64,6 +65,9 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     public IEventLog Notes { get; }
     public MemberStore Store => _store!;
     public Mesh Mesh => _mesh!;
+
+    /// <summary>Gets the read-only mode, or <see langword="null"/> if it is disabled.</summary>
+    public Frontends.ReadOnlyMode? ReadOnly { get; }
 
     public PeerRuns Linked => _linked!;
 
@@ -119,6 +123,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         : _bootstrap is not null && Formed
             ?
             [
+                .. ReadOnly?.Warnings ?? [],
                 .. OlderCopyText.Warnings(this),
                 .. _duplicates!.Warnings(),
                 .. _joiners!.Warnings(_editedLines?.Advice()),
@@ -290,6 +295,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             _kind.Poll(now);
             _editedLines?.Poll(_bootstrap!.Formed!.Configuration);
             _memory?.Poll(now);
+            ReadOnly?.Poll(now);
         }
         _kind.PollClients(now);
         _mesh!.Poll(now); // last, so that snapshot chunks follow the turn's urgent frames
@@ -307,6 +313,8 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
                 wake = Math.Min(wake, Math.Min(_links.NextWake, _otherClusters!.NextWake));
             if (Host is not null && _staleDirectories is not null)
                 wake = Math.Min(wake, _staleDirectories.NextWake);
+            if (ReadOnly is not null)
+                wake = Math.Min(wake, ReadOnly.NextWake);
             if (_memory is not null)
                 wake = Math.Min(wake, _memory.NextWake);
             return Math.Min(wake, _store!.NextWake);
@@ -339,6 +347,8 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         _kind.Stop();
         _store!.BeginClose();
     }
+
+    public bool IsClosing => _closing;
 
     public bool Closed => _closing && _store!.IsClosed;
 

@@ -57,6 +57,9 @@ internal sealed class MemberOptions
     /// </summary>
     public bool FormWithQuorum { get; init; }
 
+    /// <summary>Gets the time without a quorum after which read-only mode begins, or <see langword="null"/> if it is disabled.</summary>
+    public long? ReadOnlyAfterMicros { get; init; }
+
     public required StorageOptions Storage { get; init; }
 
     /// <summary>Gets the quorum rule for bootstrap. Afterwards, the recorded configuration determines it.</summary>

@@ -61,7 +61,7 @@ internal sealed class AdminCommands(ServerReports reports, PathString prefix) : 
                 await ReplyAsync(context, 200, name, null, Monitor(report));
             else if (name != "leader")
                 await ReplyAsync(context, 200, name, null, Statistics(report, lists));
-            else if (report["server_state"] == "standalone")
+            else if (report["server_state"] is "standalone" or "read-only")
                 await ReplyAsync(context, 200, name, "server is not initialized", []);
             else
                 await ReplyAsync(context, 200, name, null, Leader(report));
@@ -94,7 +94,7 @@ internal sealed class AdminCommands(ServerReports reports, PathString prefix) : 
         string[] same = ["packets_sent", "packets_received", "outstanding_requests", "min_latency", "avg_latency", "max_latency", "uptime"];
         string unmeasured = Sizes("-1", "-1", "-1");
         yield return ("version", Text(report["version"]));
-        yield return ("read_only", "false");
+        yield return ("read_only", report["server_state"] == "read-only" ? "true" : "false");
         yield return (
             "server_stats",
             Map([

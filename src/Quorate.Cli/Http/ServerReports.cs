@@ -25,7 +25,7 @@ internal sealed class ServerReports(QuorateMember member) : IDisposable
 {
     private readonly SemaphoreSlim _turn = new(1);
 
-    public bool IsServing => MemberRunner.Of(member).IsServing;
+    public bool IsServing => MemberRunner.Of(member) is { IsServing: true } or { IsReadOnly: true };
 
     /// <summary>Returns null if the member does not serve clients.</summary>
     public async Task<ServerReport?> TakeAsync(bool withConnections, CancellationToken cancellationToken)
@@ -46,7 +46,7 @@ internal sealed class ServerReports(QuorateMember member) : IDisposable
     /// <summary>Changes nothing and uses no I/O interface, because the flight recorder does not see this query.</summary>
     private ServerReport? Take(Member running, bool withConnections)
     {
-        if (!running.Sessions.Serving)
+        if (!member.Frontends.Frontend.FourLetters.IsServing)
             return null;
         var frontend = member.Frontends.Frontend;
         var words = frontend.FourLetters;

@@ -24,6 +24,7 @@ internal static class ZooKeys
         Honored("quorumListenOnAllIPs", "if true, `peer` listens on all interfaces", InFile),
         Honored("syncLimit", "raises `electionTimeoutMs`, to at most 1000 and one eighth of the minimum session timeout", InFile),
         Honored("reconfigEnabled", "sets `allowReconfig`", InFile),
+        Honored("readonlymode.enabled", "sets `readOnlyMode`", InJvm),
         Honored("4lw.commands.whitelist extendedTypesEnabled enforceQuota", "sets the setting of the same name"),
         Honored("jute.maxbuffer", "sets the setting of the same name; a value above 8 MiB is lowered, with a warning", InJvm),
         Honored(
@@ -124,11 +125,10 @@ internal static class ZooKeys
 
     private static readonly ZooKey[] s_noEffect =
     [
-        Missed("readonlymode.enabled", "a member without a quorum serves no clients") with
-        {
-            Scope = InJvm,
-        },
-        Missed("localSessionsEnabled localSessionsUpgradingEnabled", "all sessions are replicated"),
+        Missed(
+            "localSessionsEnabled localSessionsUpgradingEnabled",
+            "sessions are always local in read-only mode, and otherwise replicated"
+        ),
         Missed("oraclePath", "there is no oracle, so a cluster of two members needs both"),
         Missed("emulate353TTLNodes", "the TTL format of ZooKeeper 3.5.3 is not supported"),
         Missed("maxCnxns", "only maxClientCnxns and `clientMemoryBudget` limit connections"),

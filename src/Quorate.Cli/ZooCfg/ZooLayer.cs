@@ -79,6 +79,7 @@ internal sealed class ZooLayer(string? file, Dictionary<string, string> environm
             if ((Zoo.Number(key, long.MinValue, long.MaxValue) ?? fallback) is { } number)
                 Zoo.Set(key, number, key);
         Zoo.Set("extendedTypesEnabled", Zoo.Flag("extendedTypesEnabled"), "extendedTypesEnabled");
+        Zoo.Set("readOnlyMode", Zoo.Flag("readonlymode.enabled"), "readonlymode.enabled");
         Zoo.Set("enforceQuota", Zoo.Flag("enforceQuota"), "enforceQuota");
         // ZooKeeper splits only at commas, and an empty list would enable every command in Quorate.
         var items = (Zoo[words]?.Value ?? "")

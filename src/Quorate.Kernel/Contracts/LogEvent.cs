@@ -45,6 +45,12 @@ internal enum LogEvent
     /// <summary>The member is no longer the leader.</summary>
     NotLeading = 1103,
 
+    /// <summary>The member has no quorum, and began to serve read-only ZooKeeper clients.</summary>
+    ReadOnlyStarted = 1104,
+
+    /// <summary>The member left read-only mode, and ended its read-only sessions.</summary>
+    ReadOnlyEnded = 1105,
+
     /// <summary>The member is waiting for other members so that the cluster can form or elect a leader.</summary>
     Waiting = 1110,
 

@@ -58,6 +58,13 @@ internal sealed class Delayed(ReplicaId to, bool waits) : HostMessage
     public bool Waits { get; } = waits;
 }
 
+/// <summary>An earlier process of this replica applied the entry, so it is committed (zookeeper.md §2.9). A core may ignore it.</summary>
+internal sealed class AppliedEarlier(long index, ulong term) : HostMessage
+{
+    public long Index => index;
+    public ulong Term => term;
+}
+
 /// <summary>Reports that the host has applied the log up to an index.</summary>
 internal sealed class Applied(long index) : HostMessage
 {

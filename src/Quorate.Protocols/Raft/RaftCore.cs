@@ -228,6 +228,10 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
             case Delayed m:
                 OnDelayed(m);
                 break;
+            case AppliedEarlier m:
+                if (S.Role != Role.Leader && !S.BaseLost && S.Log.Matches(m.Index, m.Term))
+                    DeliverTo(m.Index);
+                break;
             case Applied m:
                 S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit));
                 break;

@@ -260,6 +260,10 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
             case Delayed m:
                 OnDelayed(m);
                 break;
+            case AppliedEarlier m:
+                if (S.Phase == ZabPhase.Looking && !S.BaseLost && S.Log.Matches(m.Index, m.Term))
+                    DeliverTo(m.Index);
+                break;
             case Applied m:
                 S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit));
                 break;

@@ -89,6 +89,10 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     internal string Remote => ClientAddress.WithPort(Address, _connection.RemoteAddress);
 
     internal long SessionId => _sessionId;
+
+    /// <summary>Gets or sets whether the session exists only in the frontend (zookeeper.md §2.9).</summary>
+    internal bool IsReadOnly { get; set; }
+
     public bool IsFresh => _stage == Stage.Fresh;
     public bool IsSecure => _connection.IsSecure;
     public bool IsChannel => _connection is ChannelConnection;
@@ -150,6 +154,14 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     public abstract void OnClosed(Connection connection, CloseReason reason);
 
     public void OnConnected(Connection connection) { }
+
+    private protected void KeepAlive()
+    {
+        if (IsReadOnly)
+            TouchedAt = _sessions.Now.Micros;
+        else
+            _sessions.Touch(this);
+    }
 
     // ---- Closing
 
@@ -221,7 +233,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     {
         bool isArriving = unhandledBytes > Math.Max(_unhandled, LargeRequestBytes) && _hold == Hold.None && _stage == Stage.Open;
         if (isArriving)
-            _sessions.Touch(this);
+            KeepAlive();
         return isArriving;
     }
 
@@ -446,7 +458,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     private protected void OnReadAhead()
     {
         ReadAt = _shares.Now;
-        _sessions.Touch(this);
+        KeepAlive();
     }
 
     /// <summary>
@@ -465,7 +477,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         {
             ReadAt = _shares.Now;
             if (_hold != Hold.None && _unread > 0 && _stage == Stage.Open)
-                _sessions.Touch(this);
+                KeepAlive();
         }
         _left = _unread = unread;
     }

@@ -174,7 +174,7 @@ internal class ReplicaHost
     private protected virtual bool InstallsInSlices => true;
 
     /// <summary>Gets a value indicating whether an install, or an operation of the state, is spanning several turns.</summary>
-    private bool IsBusy => _installing is not null || _state.IsBusy;
+    public bool IsBusy => _installing is not null || _state.IsBusy;
 
     /// <summary>Restores the newest snapshot, and starts the core from the recovered log and the initial configuration.</summary>
     public virtual void Start(Instant now, ReplicaId self, ulong seed, ClusterConfiguration formed)

@@ -141,6 +141,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public bool Leading => _prepare.IsOpen || (OrdersRequests && _context.Status.Leader == Self);
     public bool Alone => _context.IsAlone;
     public bool Serving => _gate.Serving;
+    public long ProvenUntil => _context.Status.MayServeUntilMicros;
 
     /// <inheritdoc cref="ServingGate.IsCatchingUp"/>
     public bool IsCatchingUp => _gate.IsCatchingUp;

@@ -86,6 +86,9 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     /// <summary>Gets the longest time between network input and the turn that reads it.</summary>
     public long InputDelayMicros { get; init; } = 3;
 
+    /// <summary>Gets or sets its <see cref="MemberOptions.ReadOnlyAfterMicros"/>, from its next start on.</summary>
+    public long? ReadOnlyAfterMicros { get; set; }
+
     public SimNetwork Network { get; }
 
     /// <summary>Gets the instance that has chosen the member's id, or <see langword="null"/> if the id is the machine's number.</summary>
@@ -188,7 +191,8 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
                 ClientAddress = ClientAddress,
                 Memory = Memory,
             },
-            this
+            this,
+            readOnly: member.ReadOnly
         );
         var typed = new TypedFrontend(both.Store, sessions, frontend.Shares, new ClusterView(member, this));
         both.Store.Watcher = new RowWitness(typed, _world, 0);
@@ -375,6 +379,7 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
             WatchesPeers = _world.WatchesPeers,
             Protocol = GroupProtocol.Find(_world.Protocol, Agreement)!,
             Quorums = _world.Quorums,
+            ReadOnlyAfterMicros = ReadOnlyAfterMicros,
             FormWithQuorum = _world.FormWithQuorum,
             Peers = FrameFilter is null ? Instance?.Peers : new PeerTap(Network, FrameFilter),
             Sessions = FrameLimits with

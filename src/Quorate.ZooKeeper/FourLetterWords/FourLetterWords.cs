@@ -58,17 +58,18 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
             return null;
         string word = WordOf(length)!;
         bool isAllowed = IsAllowed(word, isSecure ? frontend.Options.SecureAddress : ClientAddress);
-        if (isAllowed && sessions.Serving && LongResponse(word) is { } answer)
+        if (isAllowed && IsServing && LongResponse(word) is { } answer)
             return answer;
         string text =
             !isAllowed ? word + " is not executed because it is not in the whitelist.\n"
             : word is "ruok" ? "imok"
             : word is "isro"
                 ? sessions.Serving ? "rw"
+                    : frontend.IsReadOnly ? "ro"
                     : "null"
             : word is "envi" ? Environment()
             : word is "gtmk" or "stmk" ? "0" // the trace mask; packet tracing is not supported
-            : !sessions.Serving ? NotServing
+            : !IsServing ? NotServing
             : ShortResponse(word);
         into.Bytes(Encoding.UTF8.GetBytes(text));
         return null;
@@ -94,7 +95,7 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
     private bool IsAllowed(string word, string listener)
     {
         string allowed = frontend.Options.FourLetterWords;
-        if (word == "srvr")
+        if (word == "srvr" || (word == "isro" && frontend.ReadOnly is not null)) // read-only clients poll it to find a quorum
             return true;
         if (string.IsNullOrWhiteSpace(allowed))
             return !s_loopbackOnly.Contains(word) || Loopback.Is(listener);
@@ -145,7 +146,12 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
         return string.Create(s_invariant, $"{owners}\nTotal watches:{watches.DataCount}\n");
     }
 
-    private string Mode =>
+    /// <summary>Gets whether the member serves any clients, even if only read-only ones.</summary>
+    public bool IsServing => sessions.Serving || frontend.IsReadOnly;
+
+    private string Mode => frontend.IsReadOnly ? "read-only" : Role;
+
+    private string Role =>
         metrics?.Mode
         ?? (
             sessions.Alone ? "standalone"
@@ -157,7 +163,9 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
     public long JournalBytes => metrics?.JournalBytes ?? 0;
     private int NodeCount => frontend.Tree.NodeCount + 1; // ZooKeeper counts the root twice
 
-    private string Version() => string.Create(s_invariant, $"Zookeeper version: {frontend.Options.VersionText}\n");
+    private string Version() =>
+        string.Create(s_invariant, $"Zookeeper version: {frontend.Options.VersionText}\n")
+        + (frontend.IsReadOnly ? "READ-ONLY mode; serving only read-only clients\n" : "");
 
     /// <summary>Formats a double with a decimal point, as Java does, so that monitoring tools always infer the same type.</summary>
     private static string Fraction(double value) => Math.Round(value, 4, MidpointRounding.AwayFromZero).ToString("0.0###", s_invariant);
@@ -191,7 +199,7 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
             "observer" => "observing",
             _ => "following",
         };
-        if (Mode != "standalone")
+        if (Mode is not ("standalone" or "read-only"))
             Line("peer_state", peer + " - broadcast");
         Line("avg_latency", Fraction(latency.AverageMillis));
         Line("min_latency", latency.MinMillis);
@@ -205,7 +213,7 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
         Line("ephemerals_count", frontend.Tree.EphemeralCount);
         Line("approximate_data_size", frontend.Tree.DataBytes);
         Line("global_sessions", sessions.SessionCount);
-        Line("local_sessions", 0);
+        Line("local_sessions", frontend.ReadOnly?.Count ?? 0);
         Line("connection_rejected", frontend.Shares.Rejected);
         if (metrics is null)
             return values;

@@ -40,11 +40,18 @@ internal sealed class ConnectionAudit(IAudit audit, Connection connection)
     /// <summary>Records a write that this member refused before it was numbered. The paths of a multi are not decoded.</summary>
     public void RefuseWrite(string user, int op, JuteReader body, int error, ByteWriter scratch)
     {
+        if (op is OpCode.Sync or OpCode.Check)
+            return;
         scratch.Clear();
-        var path = op == OpCode.Multi ? default : body.String(scratch, out _);
-        string reason = error == ErrorCode.SystemError ? "the disks or the memory are full" : "the request is malformed or too large";
+        var path = op is OpCode.Multi or OpCode.Reconfig ? default : body.String(scratch, out _);
+        string reason = error switch
+        {
+            ErrorCode.SystemError => "the disks or the memory are full",
+            ErrorCode.NotReadOnly => "the member is in read-only mode",
+            _ => "the request is malformed or too large",
+        };
         string name = Encoding.UTF8.GetString(path[..Math.Min(path.Length, MaxRefusedPathBytes)]);
-        _records.Refuse(user, NameOf((TreeOp)op), name, IAudit.Refused + reason);
+        _records.Refuse(user, op == OpCode.Reconfig ? "reconfig" : NameOf((TreeOp)op), name, IAudit.Refused + reason);
     }
 
     /// <summary>Records the outcome of all pending writes as unknown, because the client has disconnected.</summary>

@@ -18,6 +18,7 @@ internal readonly ref struct ConnectRequest
         Session = r.Long();
         Password = r.Buffer(out _);
         HasReadOnlyByte = r.Remaining > 0;
+        AllowsReadOnly = HasReadOnlyByte && r.Bool();
         IsMalformed = r.Failed;
     }
 
@@ -29,6 +30,7 @@ internal readonly ref struct ConnectRequest
     /// <summary>Gets a value indicating whether the request ends with the optional read-only flag. If so, the reply does too.</summary>
     public bool HasReadOnlyByte { get; }
 
+    public bool AllowsReadOnly { get; }
     public bool IsMalformed { get; }
 }
 
@@ -47,6 +49,11 @@ internal sealed class ConnectionHandshake(ReplyingConnection client, ISessions s
     public void Begin(in ConnectRequest request)
     {
         _hasReadOnlyByte = request.HasReadOnlyByte;
+        if (client.IsReadOnly)
+        {
+            client.Frontend.ReadOnly!.Connect(client, request, timeoutMillis);
+            return;
+        }
         if (request.LastZxidSeen <= sessions.LastZxid)
         {
             RequestSession(request.Session, request.Password);
@@ -132,7 +139,7 @@ internal sealed class ConnectionHandshake(ReplyingConnection client, ISessions s
         w.JuteLong(session);
         w.JuteBuffer(password);
         if (_hasReadOnlyByte)
-            w.JuteBool(false);
+            w.JuteBool(client.IsReadOnly);
         w.EndFrame(frame);
     }
 }

@@ -119,7 +119,7 @@ internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connectio
             return 0;
         BeginTurn();
         if (_left == 0 && _stage == Stage.Open)
-            _sessions.Touch(this); // the client's pings are not read until the response is complete
+            KeepAlive(); // the client's pings are not read until the response is complete
         int before = _turnBytes;
         if (WriteLongResponses())
         {
@@ -182,7 +182,7 @@ internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connectio
         Metrics.CountRequest(op, xid);
         Frontend.Received++;
         if (_stage == Stage.Open)
-            _sessions.Touch(this);
+            KeepAlive();
     }
 
     /// <summary>Counts the complete answer to a request that was read at the specified time.</summary>

@@ -145,13 +145,14 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         }
         if (bytes.Length - 4 < length)
             return 0;
-        if (!_sessions.Serving)
+        IsReadOnly = Frontend.IsReadOnly;
+        if (!_sessions.Serving && !IsReadOnly)
         {
             // Check this before the window, which never opens without a leader (sessions.md §6.2).
             Refuse(1, ClosingReasons.NotServing);
             return 0;
         }
-        if (!_sessions.WindowOpen)
+        if (!IsReadOnly && !_sessions.WindowOpen)
         {
             WaitForWindow();
             return 0;
@@ -182,9 +183,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         _timeout = Frontend.Options.Negotiate(request.TimeoutMillis);
         if (request.IsMalformed)
             Reject(ClosingReasons.Undecodable);
-        else if (!_sessions.Serving)
-            Refuse(1, ClosingReasons.NotServing);
-        else if (request.Session == 0 && !_sessions.AcceptsSessions)
+        else if (request.Session == 0 && !IsReadOnly && !_sessions.AcceptsSessions)
             Reject(ClosingReasons.DiskFull);
         if (_stage == Stage.Gone)
             return;
@@ -269,6 +268,8 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
             _identities.RefuseAnonymous(xid);
             return true;
         }
+        if (IsReadOnly && (WriteTranslation.IsWrite(op) || op is OpCode.Sync or OpCode.Reconfig or OpCode.Check or OpCode.DeleteContainer))
+            return RefuseWrite(xid, op, r, ErrorCode.NotReadOnly);
         if (op == OpCode.Reconfig && MustWaitForReconfig(xid, r))
             return DeferRequest();
         if (WriteTranslation.IsWrite(op) || op == OpCode.CloseSession)
@@ -290,7 +291,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
 
     private bool DispatchWrite(int xid, int op, ref JuteReader r)
     {
-        if (_sessions.WindowOpen)
+        if (IsReadOnly || _sessions.WindowOpen)
             return op == OpCode.CloseSession ? QueueClose(xid) : Forward(xid, op, ref r);
         WaitForWindow();
         return false;
@@ -334,7 +335,13 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         CountRequest(OpCode.CloseSession, xid);
         _inputEnded = true;
         Park(ParkedKind.Write, xid, OpCode.CloseSession, 0, default);
-        _sessions.CloseSession(this);
+        if (IsReadOnly)
+        {
+            Frontend.ReadOnly!.Close(_sessionId);
+            OnApplied(LastZxid, default);
+        }
+        else
+            _sessions.CloseSession(this);
         return true;
     }
 

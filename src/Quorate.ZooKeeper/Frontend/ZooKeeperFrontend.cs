@@ -34,13 +34,15 @@ internal sealed class ZooKeeperFrontend : IFrontend
         FrontendOptions options,
         IEventLog eventLog,
         IMemberMetrics? metrics = null,
-        IEnsemble? ensemble = null
+        IEnsemble? ensemble = null,
+        IReadOnlyMode? readOnly = null
     )
     {
         Tree = tree;
         _sessions = sessions;
         Options = options;
         _ensemble = ensemble;
+        ReadOnly = readOnly is null ? null : new ReadOnlySessions(readOnly, sessions);
         Long = new LongAnswers(tree);
         Pages = new ChildWindows(tree);
         Digests = new Digests(tree);
@@ -71,6 +73,11 @@ internal sealed class ZooKeeperFrontend : IFrontend
 
     /// <summary>Gets the resources that are shared with the clients of other frontends.</summary>
     public ClientResources Shares { get; }
+
+    /// <summary>Gets the sessions of read-only mode, or null if that mode is disabled.</summary>
+    internal ReadOnlySessions? ReadOnly { get; }
+
+    internal bool IsReadOnly => ReadOnly is { IsActive: true };
 
     internal DataTree Tree { get; }
     internal WatchTable Watches { get; }
@@ -167,6 +174,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
 
     public void Poll(Instant now)
     {
+        ReadOnly?.Poll(now);
         Shares.Poll(now);
         Pages.DropIdle(now.Micros);
         if (_ensemble is not null && !Tree.IsRestoring && _ensemble.TryRead(out byte[]? text))
@@ -179,7 +187,9 @@ internal sealed class ZooKeeperFrontend : IFrontend
     }
 
     public long NextWake =>
-        _leaving.Count > 0 || Kerberos is { IsDue: true } ? 0 : Math.Min(Shares.NextWake, Reconfig?.NextWake ?? Instant.Never);
+        _leaving.Count > 0 || Kerberos is { IsDue: true }
+            ? 0
+            : Math.Min(Shares.NextWake, Math.Min(Reconfig?.NextWake ?? Instant.Never, ReadOnly?.NextWake ?? Instant.Never));
 
     /// <summary>
     /// Updates /zookeeper/config and notifies its watchers. The change is dated to the next zxid, because a client that reconnects from
@@ -243,6 +253,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
     {
         _slots[client.Slot] = null;
         Reconfig?.Forget(client);
+        ReadOnly?.Detach(client);
         if (Watches.RemoveOwner(client.Slot, ref _removable))
             _freeSlots.Add(client.Slot);
         else

@@ -115,6 +115,7 @@ internal static class ErrorCode
     public const int SessionExpired = -112;
     public const int InvalidAcl = -114;
     public const int AuthFailed = -115;
+    public const int NotReadOnly = -119;
     public const int NoWatcher = -121;
     public const int ReconfigDisabled = -123;
     public const int AuthRequired = -124;

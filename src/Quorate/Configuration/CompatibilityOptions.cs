@@ -77,6 +77,8 @@ internal sealed class CompatibilityOptions
 
     public string Prometheus { get; set; } = "";
 
+    public bool ReadOnlyMode { get; set; }
+
     public bool AllowReconfig { get; set; }
 
     /// <summary>Gets or sets the <c>server.N</c> lines of zoo.cfg. Empty for a standalone server, and without a zoo.cfg.</summary>

@@ -254,6 +254,12 @@ internal static class CompatibilitySettings
                 IsServeOnly = true,
             },
             Flag(
+                "readOnlyMode",
+                "without a quorum, serve possibly outdated data to ZooKeeper clients that allow read-only mode",
+                (o, v) => o.Compatibility.ReadOnlyMode = v,
+                o => o.Compatibility.ReadOnlyMode
+            ),
+            Flag(
                 "allowReconfig",
                 "allow ZooKeeper clients to change the membership with reconfig",
                 (o, v) => o.Compatibility.AllowReconfig = v,

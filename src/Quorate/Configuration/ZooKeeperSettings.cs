@@ -140,6 +140,7 @@ internal static partial class ZooKeeperSettings
             "dynamicconfigfile" => "members",
             "quorumlistenonallips" => "peer",
             "reconfigenabled" => "allowReconfig",
+            "readonlymodeenabled" => "readOnlyMode",
             "skipacl" => "checkAcls",
             "adminenableserver" or "adminserveraddress" or "adminserverport" => "adminServer",
             "admincommandurl" => "adminServerPath",

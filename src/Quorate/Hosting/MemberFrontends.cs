@@ -71,7 +71,7 @@ internal sealed class MemberFrontends(
         var both = (PartitionStateMachine)machine;
         var values = new FourLetterValues(member, sessions, options, clock, process);
         var ensemble = new EnsembleView(member, both.Tree);
-        Frontend = new ZooKeeperFrontend(both.Tree, sessions, options, eventLog, values, ensemble)
+        Frontend = new ZooKeeperFrontend(both.Tree, sessions, options, eventLog, values, ensemble, member.ReadOnly)
         {
             Audit = audit,
             Reconfig = options.AllowReconfig ? new ReconfigCalls(member, both.Tree, ensemble, _gate.AuthorizeReconfig, audit) : null,

@@ -160,6 +160,8 @@ internal sealed class MemberRunner : IAsyncDisposable
 
     public bool IsServing => !_ended.Task.IsCompleted && Metrics is { Serving: true };
 
+    public bool IsReadOnly => !_ended.Task.IsCompleted && Member is { ReadOnly.WasActive: true };
+
     public double UptimeSeconds => Math.Round((BootClock.Micros() - _began) / 1e6, 1);
 
     public static MemberRunner Of(IServed member) =>

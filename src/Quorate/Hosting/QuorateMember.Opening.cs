@@ -282,6 +282,7 @@ public sealed partial class QuorateMember : IRunnable
             ClientAddress = PortSettings.PlainAddress(Options),
             HttpAddress = Http,
             FormWithQuorum = Options.FormWithQuorum,
+            ReadOnlyAfterMicros = Options.Compatibility.ReadOnlyMode ? Math.Max(Options.TickTime, 2000) * Instant.MicrosPerMilli : null,
             ClientPortTls = Options.Compatibility.TlsOnClientPort ? secure : null,
             ClientPortKeys = keyed,
             Label = Options.Label,

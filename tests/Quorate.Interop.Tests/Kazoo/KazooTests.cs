@@ -18,5 +18,6 @@ public sealed class KazooTests(ThreeMembers three)
     [InlineData("reconnect")]
     [InlineData("handlers")]
     [InlineData("partition")]
+    [InlineData("pipelining")]
     public void Script_ends_with_OK(string name) => KazooScript.Run(name, three.Ensemble);
 }

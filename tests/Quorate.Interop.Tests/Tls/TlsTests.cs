@@ -67,9 +67,12 @@ public sealed class TlsTests : IDisposable
         ]);
         Assert.Contains("Created /over-tls", printed + more, StringComparison.Ordinal);
 
-        string script = Path.Combine(AppContext.BaseDirectory, "Kazoo", "scripts", "pipelined_tls.py");
-        var kazoo = ChildProcess.Run([Prerequisites.Python, "-B", script, secure, In("ours.pem"), In("client.pem"), In("client.key")]);
-        Assert.True(kazoo is { Code: 0, Output: "OK\n" }, kazoo.Error);
+        foreach (string name in new[] { "pipelined_tls.py", "pipelining.py" })
+        {
+            string script = Path.Combine(AppContext.BaseDirectory, "Kazoo", "scripts", name);
+            var kazoo = ChildProcess.Run([Prerequisites.Python, "-B", script, secure, In("ours.pem"), In("client.pem"), In("client.key")]);
+            Assert.True(kazoo is { Code: 0, Output: "OK\n" }, kazoo.Error);
+        }
 
         Refused("expired", "the peer's certificate expired on ");
         Refused("stranger", "the peer's certificate was issued by an untrusted CA");

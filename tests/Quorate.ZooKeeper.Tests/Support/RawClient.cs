@@ -49,7 +49,8 @@ internal sealed class RawClient(TestServer server, FakeConnection connection)
         bool readOnlyByte = true,
         long seen = 0,
         int version = 0,
-        bool nullPassword = false
+        bool nullPassword = false,
+        bool allowsReadOnly = false
     )
     {
         var w = new ByteWriter();
@@ -60,7 +61,7 @@ internal sealed class RawClient(TestServer server, FakeConnection connection)
         w.JuteLong(session);
         w.JuteBuffer(password ?? new byte[16], nullPassword);
         if (readOnlyByte)
-            w.JuteBool(false);
+            w.JuteBool(allowsReadOnly);
         w.EndFrame(frame);
         return w.Written.ToArray();
     }

@@ -13,12 +13,16 @@ internal sealed class TestServer : IEventLog
         TreeOptions? tree = null,
         bool appliesImmediately = true,
         IEnsemble? ensemble = null,
-        Runtime.Frontends.IAudit? audit = null
+        Runtime.Frontends.IAudit? audit = null,
+        Runtime.Frontends.IReadOnlyMode? readOnly = null
     )
     {
         Tree = new DataTree(tree ?? new TreeOptions());
         Sessions = new FakeSessions(Tree) { AppliesImmediately = appliesImmediately };
-        Frontend = new ZooKeeperFrontend(Tree, Sessions, options ?? new FrontendOptions(), this, ensemble: ensemble) { Audit = audit };
+        Frontend = new ZooKeeperFrontend(Tree, Sessions, options ?? new FrontendOptions(), this, ensemble: ensemble, readOnly: readOnly)
+        {
+            Audit = audit,
+        };
         Sessions.Frontend = Frontend;
     }
 
