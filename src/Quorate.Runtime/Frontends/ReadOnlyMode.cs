@@ -17,17 +17,23 @@ internal sealed class ReadOnlyMode(Member member, long delayMicros) : IReadOnlyM
 {
     private const string Description =
         "this member is in read-only mode: it has no quorum, and serves possibly outdated data to read-only ZooKeeper clients";
+    private const string Unconfirmed =
+        "read-only mode has not begun: this member has not confirmed its stored data since it started, and may need a quorum for that";
+
+    /// <summary>Less than any election timeout, because ZAB declines a replay in every second phase of an election.</summary>
+    private const long ReplayMicros = 20_000;
 
     private long _beginsAt = Instant.Never;
     private long _nextReplay;
     private bool _hasServed;
+    private bool _isDue;
 
     /// <summary>Gets the decision of the last turn. Other threads may read it.</summary>
     public bool WasActive { get; private set; }
 
     public bool IsActive => WasActive && LacksQuorum && IsIntact;
     public IRandomSource Seed => member.Seed;
-    public string[] Warnings => WasActive ? [Description] : [];
+    public string[] Warnings => _isDue ? [WasActive ? Description : Unconfirmed] : [];
     public long NextWake => _beginsAt > member.Now.Micros ? _beginsAt : Instant.Never;
 
     private ReplicaHost Host => member.Host!;
@@ -50,10 +56,10 @@ internal sealed class ReadOnlyMode(Member member, long delayMicros) : IReadOnlyM
     {
         _hasServed |= member.Sessions.Serving;
         _beginsAt = HasProof ? Instant.Never : Math.Min(_beginsAt, now.Micros + delayMicros);
-        bool isDue = now.Micros >= _beginsAt && LacksQuorum && IsIntact;
-        if (isDue && now.Micros >= _nextReplay)
+        _isDue = now.Micros >= _beginsAt && LacksQuorum && IsIntact;
+        if (_isDue && now.Micros >= _nextReplay)
             ReplayRemembered(now);
-        if (WasActive == (isDue && HasCaughtUp))
+        if (WasActive == (_isDue && HasCaughtUp))
             return;
         WasActive = !WasActive;
         if (WasActive)
@@ -65,7 +71,7 @@ internal sealed class ReadOnlyMode(Member member, long delayMicros) : IReadOnlyM
     /// <summary>Lets the core deliver what the previous process had applied. A core may decline, so this is repeated.</summary>
     private void ReplayRemembered(Instant now)
     {
-        _nextReplay = now.Micros + delayMicros;
+        _nextReplay = now.Micros + ReplayMicros;
         var known = Host.History.Known;
         if (known.Index > Host.Status.Commit)
             Host.Notify(now, new AppliedEarlier(known.Index, known.Term));

@@ -13,7 +13,7 @@ internal sealed class ReplicaHistory(IProtocolCore core, LogMap log, IEventLog e
     /// <summary>Gets the longer of the applied and the remembered history.</summary>
     public LogHistory Known => _remembered ?? _applied;
 
-    /// <summary>Gets the index that the previous process is known to have applied, even if the log lacks it, or 0.</summary>
+    /// <summary>Gets the index that earlier processes are assumed to have applied, even if the log lacks it, or 0.</summary>
     public long SavedIndex { get; private set; }
 
     /// <summary>Gets a counter that rises whenever an operator accepts a loss at any replica (history.md §5).</summary>
@@ -84,7 +84,8 @@ internal sealed class ReplicaHistory(IProtocolCore core, LogMap log, IEventLog e
     public void Remember(LogHistory saved, ulong acceptedLosses)
     {
         AcceptedLosses = acceptedLosses;
-        SavedIndex = saved.Index;
+        // A process that could not use its record saves the history of its snapshot, which says nothing about the log after it.
+        SavedIndex = saved.Index == _applied.Index ? Math.Max(saved.Index, log.Last) : saved.Index;
         bool isInLog = saved.Index > _applied.Index && log.Matches(saved.Index, saved.Term);
         Mutants.Swap(Mutant.HistoryForgottenAtRestart, ref isInLog, false);
         if (isInLog)

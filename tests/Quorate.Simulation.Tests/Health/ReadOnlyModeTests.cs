@@ -53,6 +53,20 @@ public class ReadOnlyModeTests
         cluster.Until(() => IsReadOnly(cluster[id]), "the mode begins again");
     }
 
+    [Fact]
+    public void A_restarted_member_begins_the_mode_promptly_in_every_phase_of_a_zab_election()
+    {
+        var cluster = Start("zab");
+        cluster.Kill();
+        for (long delay = DelayMicros; delay < DelayMicros + 1_000_000; delay += 70_000)
+        {
+            cluster[1].ReadOnlyAfterMicros = delay;
+            cluster.Start(1);
+            cluster.Until(() => IsReadOnly(cluster[1]), "the mode begins", delay + 1_000_000);
+            cluster.Kill(1);
+        }
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     public void An_empty_directory_or_an_older_copy_serves_nothing(bool isEmpty)
     {
@@ -64,6 +78,29 @@ public class ReadOnlyModeTests
         cluster.RestartOn([disk], 1);
         AssertNever(cluster, cluster[1]);
         Assert.True(IsReadOnly(cluster[2]));
+    }
+
+    [Theory, InlineData("raft", true), InlineData("zab", true), InlineData("raft", false)]
+    public void A_member_whose_log_or_history_is_incomplete_never_falls_back_to_its_snapshot(string protocol, bool hasHistory)
+    {
+        var cluster = Start(protocol);
+        int leader = cluster.Leader.Number;
+        var member = cluster[leader % 3 + 1];
+        member.Member.Host!.AskSnapshot(static _ => { });
+        cluster.Write();
+        member.Disk.Stall(DiskQueue.Journal, cluster.Schedule.NowMicros + DelayMicros);
+        cluster.Write(minWrites: 1, valueBytes: 10, at: leader);
+        cluster.Kill();
+        foreach (string path in member.Disk.Paths.Where(p => !hasHistory && p.Contains("/history", StringComparison.Ordinal)).ToArray())
+            member.Disk.Delete(path);
+
+        for (int start = 0; start < 2; start++)
+        {
+            cluster.Start(member.Number);
+            AssertNever(cluster, member);
+            Assert.NotEmpty(member.Member.ReadOnly!.Warnings);
+            member.Kill();
+        }
     }
 
     [Fact]
@@ -143,7 +180,7 @@ public class ReadOnlyModeTests
 
     private static OperatedCluster Start(string protocol)
     {
-        var cluster = new OperatedCluster(protocol == "pbft" ? 4 : 3, protocol);
+        var cluster = new OperatedCluster(protocol == "pbft" ? 4 : 3, protocol) { SnapshotBytes = 1 << 20 }; // a restart needs the log
         Enable(cluster.Members);
         cluster.StartReady();
         cluster.Write();
