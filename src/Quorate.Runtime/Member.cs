@@ -217,7 +217,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         _otherClusters = new OtherClusters(this, _bootstrap, _kind as SessionMember, _wasFormed);
         _duplicates = new DuplicateDetector(this, _wasFormed);
         _joiners = new WaitingJoiners(this);
-        _editedLines = _kind is SessionMember ? new EditedServerLines(this, _joiners) : null;
+        _editedLines = _kind is SessionMember ? new EditedServerLines(this, _joiners, isNew: !_wasFormed) : null;
         _links = new Health.PeerLinks(this, _otherClusters, _kind as SessionMember);
         _bootstrap.Start(stored, _wasFormed, _options.Group?.Formed);
         if (_unsaved is { } unsaved)

@@ -39,6 +39,28 @@ public sealed class JoinTests : IAsyncLifetime
         Assert.Equal([null, null], await Task.WhenAll(first.Ended, second.Ended));
     }
 
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_deployment_raises_the_request_limit_and_can_be_rolled_back_until_it_is_complete()
+    {
+        static void Usual(QuorateOptions o) => (o.Disposable, o.Voters) = (true, 1);
+        static void Raised(QuorateOptions o) => (o.Disposable, o.Voters, o.JuteMaxBuffer, o.SegmentBytes) = (true, 1, 8 << 20, 64 << 20);
+        var first = Start(0, Usual);
+        await _cluster.WaitUntilReadyAsync(first);
+        await WriteAsync(first);
+        var raised = Start(1, Raised);
+        await _cluster.WaitUntilReadyAsync(raised);
+        var rolledBack = Start(2, Usual);
+        await _cluster.WaitUntilReadyAsync(rolledBack);
+        Assert.Equal("protocol raft", await raised.QueryAsync(static m => m.Options.Instance!.Kind));
+
+        await Task.WhenAll(first.StopAsync(), rolledBack.StopAsync());
+
+        await _cluster.WaitUntilAsync(() => raised.QueryAsync(static m => m.Options.Instance!.CreateCard().Member!.Record.LargeRequests));
+        await AssertWrittenAsync(raised);
+        Start(3, Usual);
+        await _cluster.WaitUntilAsync(() => _cluster.Log.Contains("the cluster uses protocol raft and large requests"));
+    }
+
     [Theory, InlineData(400, false), InlineData(3_000, true)]
     public async Task A_new_member_gets_a_snapshot_instead_of_a_long_log(int writes, bool getsSnapshot)
     {

@@ -10,6 +10,7 @@ namespace Quorate.Runtime.Joining;
 internal sealed class Instance : ICardHandler, IDisposable
 {
     private const long PollMicros = 50_000;
+    private const string LargeRequests = " and large requests";
 
     private readonly CardPort _port;
     private readonly Candidate? _candidate;
@@ -20,7 +21,6 @@ internal sealed class Instance : ICardHandler, IDisposable
     public Instance(JoinSettings settings, JoinDirectory directory, INetwork network, IEventLog eventLog, Instant now)
     {
         (Settings, Directory, EventLog, _now) = (settings, directory, eventLog, now.Micros);
-        Kind = $"protocol {settings.Protocol}" + (settings.LargeRequests ? " and large requests" : "");
         (Stop, Access) = (new InstanceStop(this), new ClusterAccess(this));
         View = new InstanceView(settings, eventLog);
         Clusters = new KnownClusters(directory, eventLog);
@@ -76,8 +76,12 @@ internal sealed class Instance : ICardHandler, IDisposable
 
     public long NextWake { get; private set; }
 
-    /// <summary>Gets the text of <see cref="InstanceCard.Kind"/>.</summary>
-    public string Kind { get; }
+    /// <summary>Gets the text of <see cref="InstanceCard.Kind"/>. A member reports the request limit that its cluster uses.</summary>
+    public string Kind => $"protocol {Settings.Protocol}{((Managed?.UsesLargeRequests ?? Settings.LargeRequests) ? LargeRequests : "")}";
+
+    /// <summary>Determines whether a candidate fits a cluster. Its request limit may be higher (storage.md §6.7).</summary>
+    public static bool Fits(string candidateKind, string clusterKind) =>
+        candidateKind == clusterKind || candidateKind == clusterKind + LargeRequests;
 
     /// <inheritdoc cref="InstanceView.Discover"/>
     public void Discover(Discovery discovery) => View.Discover(discovery, _now);

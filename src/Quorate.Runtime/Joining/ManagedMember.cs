@@ -86,6 +86,11 @@ internal sealed class ManagedMember
             ? new(_member.Sessions.ConfigurationIndex, _member.Sessions.Configuration)
             : new(0, _record.Configuration);
 
+    /// <summary>Gets a value indicating whether the cluster uses large log entries, which it may have begun after the start.</summary>
+    public bool UsesLargeRequests => _record.LargeRequests || (_member.Options.LargeRequests && _member.EntryLimit is { IsPending: false });
+
+    private BootstrapRecord CurrentRecord => UsesLargeRequests == _record.LargeRequests ? _record : _record with { LargeRequests = true };
+
     private ulong Directory => _member.Store.Identity.Directory;
 
     private bool HasLog => _sighting.HasLog;
@@ -113,7 +118,7 @@ internal sealed class ManagedMember
         {
             IsDeparting = IsDeparting,
             Clients = ClientAccessCard.Of(_member),
-            Member = new MemberCard(_member.Options.Self, _record, _reported?.Index > Applied.Index ? _reported : Applied)
+            Member = new MemberCard(_member.Options.Self, CurrentRecord, _reported?.Index > Applied.Index ? _reported : Applied)
             {
                 Leader = _member.Status.Leader,
                 IsServing = _member.Serving,

@@ -4,10 +4,11 @@ namespace Quorate.Runtime.Membership;
 /// Names the commands that make the stored membership follow this member's server lines (zookeeper.md §2.8). An outdated file looks like
 /// an edited one, so the advice adds only servers that wait to join, and removes only members that are unreachable.
 /// </summary>
-internal sealed class EditedServerLines(Member member, WaitingJoiners joiners)
+/// <param name="isNew">Whether this process started without a cluster. Its lines then only served to find one.</param>
+internal sealed class EditedServerLines(Member member, WaitingJoiners joiners, bool isNew)
 {
     private ClusterConfiguration? _compared;
-    private bool _hasMatched;
+    private bool _hasMatched = isNew;
 
     private IReadOnlyList<ServerLine> Lines => member.Options.Servers;
 
@@ -35,7 +36,7 @@ internal sealed class EditedServerLines(Member member, WaitingJoiners joiners)
             + $"({Describe(Stored.Members.Select(ServerLine.Of))}), which editing a file does not change. "
             + "If the file is outdated, correct it and restart that member. To apply the file instead, ";
         if (Array.Find(added, line => !joiners.IsWaiting(line.MemberId)) is { } absent)
-            return stopped.Length == 0 ? null : $"{difference}start server {absent.Id} with an empty directory, and read this status again";
+            return stopped.Length == 0 ? null : $"{difference}start server {absent.Id}, and read this status again";
         string steps = string.Join(", then ", Steps(added, stopped));
         string rest = stopped.Length < unlisted.Length ? ". Then stop the servers that are to leave, and read this status again" : "";
         return steps.Length == 0 ? null : $"{difference}run on that member's machine {steps}{rest}";

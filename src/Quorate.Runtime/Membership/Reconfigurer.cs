@@ -89,7 +89,7 @@ internal sealed class Reconfigurer(Member member)
             answer(new(ReconfigOutcome.Busy, busy.Text));
         else if ((plan.Refusal ?? Validate(plan)) is { } refusal)
             answer(refusal);
-        else if (plan.Joining.Length > 0 && MustJoinFirst(plan))
+        else if (plan.Joining.Length > 0 && (MustJoinFirst(plan) || KeepsRedundancyByJoiningFirst(plan)))
             Join(plan, answer);
         else if (Drain(plan) is { } draining)
             answer(draining);
@@ -120,10 +120,22 @@ internal sealed class Reconfigurer(Member member)
     /// <summary>Determines whether the new servers must take over votes or data before the others can leave.</summary>
     private bool MustJoinFirst(ReconfigPlan plan)
     {
-        int connectedVoters = plan.Next.Members.Count(m => m.Voter && IsConnected(m));
+        int connectedVoters = ConnectedVoters(plan.Next);
         bool areEnough = connectedVoters > 1 && 2 * connectedVoters > plan.Next.VoterCount;
         return plan.LosingVotes.Length > (areEnough ? 1 : 0) || plan.Leaving.Any(m => member.Groups?.Drains.HoldsData(m.Id) == true);
     }
+
+    /// <summary>Determines whether a running voter should stay, because no other could fail while a new server catches up.</summary>
+    private bool KeepsRedundancyByJoiningFirst(ReconfigPlan plan)
+    {
+        var joined = plan.StepFor(plan.Joining);
+        return 2 * (ConnectedVoters(plan.Next) - 1) <= plan.Next.VoterCount
+            && plan.LosingVotes.Any(IsConnected)
+            && plan.Joining.Any(IsCatchingUp)
+            && (plan.Validate(joined) ?? member.Membership.ValidateAdditions(joined)) is null;
+    }
+
+    private int ConnectedVoters(ClusterConfiguration configuration) => configuration.Members.Count(m => m.Voter && IsConnected(m));
 
     private void Join(ReconfigPlan plan, Action<ReconfigResult> answer)
     {

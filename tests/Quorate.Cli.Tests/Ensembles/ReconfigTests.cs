@@ -93,6 +93,41 @@ public sealed class ReconfigTests
         client.CallOrThrow(Op.SetData, Op.SetDataBody("/kept", [1], 0));
     }
 
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_running_voter_stays_until_its_running_successor_votes()
+    {
+        string protocol = "raft";
+        await using var cluster = new ServerLineCluster(o => o.Protocol = protocol);
+        string[] lines = [.. cluster.StartAll(1, 2, 3), cluster.Line(4)];
+        var client = await cluster.ConnectAsync(1);
+        protocol = "zab"; // so server 4 cannot catch up
+        cluster.Start(4, lines);
+        await cluster.WaitUntilAsync(() =>
+            cluster[1].QueryAsync(m => m.MembershipWarnings().Any(w => w.Contains("waiting to join", StringComparison.Ordinal)))
+        );
+        byte[] swap = Body(cluster.Line(4), remove: "3");
+
+        Assert.Equal(ReconfigInProgress, client.Call(Reconfig, swap, Wait.Seconds).Err);
+        Assert.Equal(3, await cluster[1].QueryAsync(m => m.Sessions.Configuration.VoterCount));
+
+        await cluster.StopAsync(4);
+        protocol = "raft";
+        cluster.Start(4, lines);
+        client = await cluster.ConnectAsync(4);
+        Assert.DoesNotContain(cluster.Line(3), TextOf(client.CallOrThrow(Reconfig, swap, Wait.Seconds)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_lines_with_which_a_server_has_joined_cause_no_advice()
+    {
+        await using var cluster = new ServerLineCluster();
+        string[] formed = cluster.StartAll(1);
+        (await cluster.ConnectAsync(1)).CallOrThrow(Reconfig, Body($"{cluster.Line(2, "observer")},{cluster.Line(3, "observer")}"));
+        cluster.Start(2, [.. formed, cluster.Line(2, "observer")]);
+        await cluster.ConnectAsync(2);
+        Assert.Empty(await cluster[2].QueryAsync(m => m.MembershipWarnings().ToArray()));
+    }
+
     [Fact]
     public async Task Lines_that_are_older_than_a_reconfig_cause_no_advice()
     {
