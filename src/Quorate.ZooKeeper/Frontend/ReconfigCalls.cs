@@ -117,7 +117,9 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
                 Send(call);
                 break;
             case Step.Committed when applied.Version.Changes >= call.Result.Configuration!.Version.Changes:
-                if (isLate || !AwaitsVotes(call.Result.Joiner))
+                // The pause after the watch event lets Curator request the new server list before the caller continues.
+                call.AnswerAt ??= now + RetryMicros;
+                if (isLate || (now >= call.AnswerAt && !AwaitsVotes(call.Result.Joiner)))
                     End(call, IAudit.Done);
                 break;
             case Step.Syncing or Step.Sent or Step.Committed when isLate:
@@ -242,6 +244,7 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
         public bool IsPartial { get; set; }
         public ulong Forwarded { get; set; }
         public long RetryAt { get; set; }
+        public long? AnswerAt { get; set; }
         public int Error { get; set; }
 
         public override void OnSynced(long token) => Step = Step.Synced;
