@@ -26,8 +26,6 @@ ENV QUORATE_DATA=/var/lib/quorate/data
 ENV QUORATE_ZOOKEEPER=[::]:2181
 ENV QUORATE_HTTP=[::]:8080
 ENV QUORATE_HTTPCHANGES=operator
-# The default directory of the Kerberos replay cache, /var/tmp, is read-only in the chart and in compose.yaml.
-ENV KRB5RCACHEDIR=/tmp
 EXPOSE 2181 7101 8080
 ENTRYPOINT ["/opt/quorate/quorate"]
 CMD ["serve"]

@@ -69,8 +69,20 @@ internal static class AccessKeys
             ?.Warn($"no client can log in with SASL, because there is no JAAS file; add -D{ZooKeys.Jaas}=FILE to SERVER_JVMFLAGS");
     }
 
-    /// <summary>Determines whether an entry names krb5.conf, whose path is checked only if the member uses Kerberos.</summary>
-    public static bool IsKrb5Conf(ZooEntry entry) => entry.Key == Krb5 + "conf";
+    /// <summary>Determines whether an entry configures Kerberos at a member that does not use Kerberos.</summary>
+    public static bool IsUnusedKerberosKey(ZooEntry entry, QuorateOptions options)
+    {
+        if (entry.Key != ZooKeys.NameRules && entry.Key.Split('.') is not (["kerberos", _] or ["java", "security", "krb5", _]))
+            return false;
+        try
+        {
+            return Hosting.JaasFile.KerberosOf(options.Compatibility) is null;
+        }
+        catch (QuorateConfigurationException)
+        {
+            return true; // the start reads the JAAS file again, and stops with this error
+        }
+    }
 
     private static void ApplyKerberos(ZooConfiguration zoo)
     {

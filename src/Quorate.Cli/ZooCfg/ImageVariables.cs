@@ -38,7 +38,7 @@ internal sealed class ImageVariables(Dictionary<string, string> environment)
     private static readonly Dictionary<string, Func<QuorateOptions, bool>> s_bitnami = new()
     {
         ["ZOO_ENABLE_AUTH"] = static o => o.Compatibility.HasSasl,
-        ["ZOO_ENABLE_QUORUM_AUTH"] = static o => o.PeerTlsFiles is not null,
+        ["ZOO_ENABLE_QUORUM_AUTH"] = static o => o.PeerTlsFiles is not null || SecretSettings.AuthenticatesMembers(o),
         ["ZOO_TLS_CLIENT_ENABLE"] = static o => o.TlsFiles is not null,
         ["ZOO_TLS_QUORUM_ENABLE"] = static o => o.PeerTlsFiles is not null,
     };

@@ -156,7 +156,7 @@ internal sealed class ZooConfiguration(string origin, QuorateOptions options)
                 entry.Row.Kind == ZooKeyKind.Honored
                 && entry.IsOption
                 && !ShellLexer.IsKnown(entry.Value)
-                && !AccessKeys.IsKrb5Conf(entry)
+                && !AccessKeys.IsUnusedKerberosKey(entry, Options)
             )
                 entry.Refuse("the value depends on a command, a condition or an unset variable; write the value itself");
             else if (entry is { Status: ZooStatus.Honored, Row.Scope: ZooKeyScope.Jvm } && entry.Name != "-D" + entry.Key)

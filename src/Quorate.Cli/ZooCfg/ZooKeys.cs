@@ -73,8 +73,9 @@ internal static class ZooKeys
     [
         Security(
             "quorum.auth.serverRequireSasl quorum.auth.learnerRequireSasl",
-            "members cannot require SASL of each other; use mutual TLS (sslQuorum=true, or --tls-members), or set this to false",
-            static (e, o) => !e.IsFalse && (o.PeerTlsFiles is null || o.Compatibility.TlsMembersClientAuth is "none" or "want"),
+            "members cannot require SASL of each other; "
+                + "use mutual TLS (sslQuorum=true), or `secret` with `openPorts=client`, or set this to false",
+            static (e, o) => !e.IsFalse && !SecretSettings.AuthenticatesMembers(o),
             InFile
         ),
         Security("requireKerberosConfig", NeedsJaas, static (e, o) => IsOn(e) && !o.Compatibility.HasSasl),
@@ -135,7 +136,7 @@ internal static class ZooKeys
         Missed("admin.portUnification", "the AdminServer accepts only plain HTTP"),
         Missed("letAnySaslUserDoX", "SASL users have only the permissions that ACLs grant them"),
         Missed("requireClientAuthScheme", "ZooKeeper ignores this key too, so it requires no login; see sessionRequireClientSASLAuth"),
-        Missed("quorum.auth.enableSasl", "members do not use SASL with each other; only TLS authenticates them"),
+        Missed("quorum.auth.enableSasl", "members do not use SASL with each other; only TLS or `secret` authenticates them"),
         NoEffect(
             "quorum.auth.learner.saslLoginContext quorum.auth.server.saslLoginContext quorum.auth.learner.loginContext "
                 + "quorum.auth.server.loginContext quorum.auth.kerberos.servicePrincipal",

@@ -18,4 +18,21 @@ internal static class KerberosToken
         && token[start..].StartsWith(Header)
             ? token[(start + Header.Length)..]
             : [];
+
+    /// <summary>Returns the ciphertext of an AP-REQ's authenticator. The bytes around it can change without making it invalid.</summary>
+    /// <exception cref="AsnContentException">The message is malformed.</exception>
+    public static byte[] AuthenticatorOf(ReadOnlySpan<byte> request)
+    {
+        var message = new AsnReader(request.ToArray(), AsnEncodingRules.BER).ReadSequence(new Asn1Tag(TagClass.Application, 14));
+        return Field(Field(message, 4), 2).ReadOctetString();
+    }
+
+    private static AsnReader Field(AsnReader sequence, int number)
+    {
+        var tag = new Asn1Tag(TagClass.ContextSpecific, number);
+        var fields = sequence.ReadSequence();
+        while (!fields.PeekTag().HasSameClassAndValue(tag))
+            fields.ReadEncodedValue();
+        return fields.ReadSequence(tag);
+    }
 }

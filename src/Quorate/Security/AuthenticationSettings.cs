@@ -105,7 +105,7 @@ internal static class AuthenticationSettings
             );
         }
         foreach (
-            string warning in (kerberos is null ? DigestWarnings(given, users) : KerberosWarnings(given, users)).Concat(Warnings(options))
+            string warning in (kerberos is null ? DigestWarnings(given, users) : KerberosWarnings(options, users)).Concat(Warnings(options))
         )
             eventLog.Log(LogEvent.Setting, 2, warning);
         if (kerberos is not null)
@@ -136,8 +136,11 @@ internal static class AuthenticationSettings
             : recording.Name<Func<string, string>>("digest", shown => recording.Digest(PasswordDigest.Of(shown, algorithm)));
     }
 
-    private static IEnumerable<string> KerberosWarnings(CompatibilityOptions given, IReadOnlyDictionary<string, string>? users)
+    private static IEnumerable<string> KerberosWarnings(QuorateOptions options, IReadOnlyDictionary<string, string>? users)
     {
+        var given = options.Compatibility;
+        if (SecretSettings.AuthenticatesClients(options))
+            yield return "secret: the client port refuses clients that have only a Kerberos ticket; to admit them, set openPorts=client";
         if (users is { Count: > 0 } || given.SaslSuperPassword.Length > 0)
             yield return "SASL passwords have no effect: as in ZooKeeper, a member with Kerberos does not accept DIGEST-MD5";
         foreach (string user in ListOf(given.SaslSuperUsers))

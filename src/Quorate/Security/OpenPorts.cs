@@ -69,8 +69,7 @@ internal static class OpenPorts
 
     /// <summary>Determines whether the peer port requires a member's certificate.</summary>
     public static bool ChecksPeers(QuorateOptions options) =>
-        options.PeerTlsFiles is not null
-        && PortSettings.PeerCertificateMode(options.Compatibility) == Wire.Tls.ClientCertificatePolicy.Need;
+        options.PeerTlsFiles is not null && options.Compatibility.TlsMembersClientAuth.Equals("need", StringComparison.OrdinalIgnoreCase);
 
     private static bool IsExposed(string address) => Address.Parse(address, out _) is { IsLoopback: false };
 }

@@ -67,6 +67,40 @@ public sealed class KerberosSettingsTests : ZooCfgFixture
         AssertSettings("kerberosRemoveHost=true kerberosRemoveRealm=true kerberosRealm=R", loaded.Options);
     }
 
+    [Theory]
+    [InlineData("client", true)]
+    [InlineData("client,peer", false)]
+    public void A_secret_replaces_SASL_between_members(string openPorts, bool isValid) =>
+        Assert.Equal(
+            isValid,
+            Load(Basic + "quorum.auth.serverRequireSasl=true", "secret=0123456789abcdef", "openPorts=" + openPorts).Problems.Count == 0
+        );
+
+    [Theory]
+    [InlineData("java.security.krb5.conf")]
+    [InlineData("java.security.krb5.realm")]
+    [InlineData("zookeeper.security.auth_to_local")]
+    [InlineData("zookeeper.kerberos.removeHostFromPrincipal")]
+    public void An_unknown_value_matters_only_with_Kerberos(string property)
+    {
+        Write("java.env", $"JVMFLAGS=-D{property}=$UNSET");
+        Assert.Empty(Load(Basic, "jaasFile=" + Write("jaas", "Server { Digest required user_a=b; };")).Problems);
+        AssertRefused("unset variable", Load(Basic, "kerberosKeytab=k"));
+    }
+
+    [Theory]
+    [InlineData(-5000, false)]
+    [InlineData(600, false)]
+    [InlineData(700, true)]
+    public void An_authenticator_is_remembered_for_twice_the_skew(int seconds, bool isForgotten)
+    {
+        var cache = new ReplayCache();
+        bool Add(byte authenticator, long now) => cache.TryAdd([authenticator], now, time => Math.Abs(time - now) <= 300);
+        Assert.True(Add(1, 10_000));
+        Assert.True(Add(2, 10_000 + seconds));
+        Assert.Equal(isForgotten, Add(1, 10_000 + seconds));
+    }
+
     [Fact]
     public void A_keytab_protects_the_other_interfaces() =>
         Assert.Equal(

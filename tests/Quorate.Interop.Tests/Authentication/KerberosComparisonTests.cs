@@ -20,6 +20,8 @@ public sealed class KerberosComparisonTests : IDisposable
         Start(Java.ZooKeeper38, "kerberos.removeHostFromPrincipal=true", "kerberos.removeRealmFromPrincipal=true", "superUser=admin");
         AssertJava(Java.ZooKeeper38, "sasl:app sasl:renamed sasl:admin,super: sasl:hbase sasl:app@AWAY sasl:super@AWAY sasl:etl_away");
         Assert.Equal(["sasl:app", "sasl:app"], AtBoth("kazoo"));
+        Assert.DoesNotContain("No client can match", DryRun(removesRealm: true));
+        Assert.Contains("No client can match the ACL entry sasl:app,", DryRun(removesRealm: false));
         Assert.Equal(["refused", "refused"], AtBoth("login", "HTTP"));
         Assert.Equal(["sasl:app", "sasl:app"], AtBoth("login", "zookeeper admin"));
 
@@ -63,6 +65,12 @@ public sealed class KerberosComparisonTests : IDisposable
         Array.ForEach(_servers, static server => server.Start());
         Array.ForEach(_servers, static server => server.WaitUntilServing());
     }
+
+    private string DryRun(bool removesRealm) =>
+        _realms.Shell(
+            $"{TestedCommand.Path} import --dry-run --zoo-cfg {_servers[0].Directory}/zoo.cfg "
+                + $"--set jaasFile=jaas --set kerberosRemoveRealm={removesRealm} 2>&1"
+        );
 
     private string[] AtBoth(string function, string arguments = "") =>
         [.. _servers.Select(server => _realms.Shell($"$client {function} {server.Port} {arguments}"))];

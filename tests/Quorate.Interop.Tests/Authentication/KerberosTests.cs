@@ -46,6 +46,39 @@ public sealed class KerberosTests : IDisposable
     }
 
     [NeedsFact(Needs.Kerberos)]
+    public void Logins_continue_while_the_keytab_blocks()
+    {
+        _cluster = ProcessCluster.Start(1, Options);
+        AssertAcceptedAfter("rm service.keytab; mkfifo service.keytab; $client login $port");
+        _cluster[0].Process.WaitForOutput("does not respond");
+    }
+
+    [NeedsFact(Needs.Kerberos)]
+    public void By_default_a_login_writes_no_file_and_a_token_works_once()
+    {
+        _cluster = ProcessCluster.Start(1, Options with { Environment = [("TMPDIR", _realms.PathOf("cache"))] });
+        AssertAcceptedAfter("rm -r cache");
+        AssertRefused("already used", "$client repeat_with_other_options $port");
+        AssertRefused("already used", "$client repeat $port");
+    }
+
+    [NeedsFact(Needs.Kerberos)]
+    public void The_check_reports_what_would_lock_clients_out()
+    {
+        string Check(string lines, string more = "") =>
+            _realms.Shell(
+                $"printf \"{lines}\" >other; {TestedCommand.Path} settings --set kerberosKeytab=service.keytab "
+                    + $"--set kerberosPrincipal=zookeeper/localhost --set kerberosConfig=other {more} 2>&1 || true"
+            );
+        Assert.Multiple(
+            () => Assert.Contains("stricter than Java", Check("[libdefaults]\na =\nb = c")),
+            () => Assert.Contains("no default realm", Check(" [libdefaults]\ndefault_realm = AWAY")),
+            () => Assert.DoesNotContain("Kerberos:", Check("[libdefaults]\ndefault_realm = 'HOME'")),
+            () => Assert.Contains("only a Kerberos ticket", Check("", "--set secret=0123456789abcdef"))
+        );
+    }
+
+    [NeedsFact(Needs.Kerberos)]
     public void The_keys_follow_the_keytab()
     {
         _cluster = ProcessCluster.Start(1, Options);

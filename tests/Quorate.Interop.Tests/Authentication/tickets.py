@@ -76,6 +76,14 @@ def repeat(port):
     return first_token(port, client.token)
 
 
+def repeat_with_other_options(port):
+    client = Client(port)
+    list(client.steps())
+    options = bytes.fromhex("a207030500")
+    assert options + b"\x20" in client.token
+    return first_token(port, client.token.replace(options + b"\x20", options + b"\x00", 1))
+
+
 def crowd(port, count):
     resource.setrlimit(resource.RLIMIT_NOFILE, (4096, 4096))
     identities = list(zip(*[Client(port).steps() for _ in range(int(count))]))[-1]

@@ -32,8 +32,9 @@ internal static class ImageProblems
         var unusable =
             from list in image.Acls.Index()
             from identity in list.Item.Select(entry => (entry.Scheme, entry.Id)).Distinct()
-            where !(hasKerberos && identity.Scheme == "sasl")
-            let reason = WhyUnsatisfiable(identity.Scheme, identity.Id, users, AcceptsCertificates(options))
+            let reason = hasKerberos && identity.Scheme == "sasl"
+                ? WhyNoPrincipalMatches(identity.Id, options.Compatibility)
+                : WhyUnsatisfiable(identity.Scheme, identity.Id, users, AcceptsCertificates(options))
             where reason is not null
             group uses[list.Index] by (Name: Printable(identity.Scheme, identity.Id), Reason: reason);
         return Describe(
@@ -44,6 +45,15 @@ internal static class ImageProblems
             "ACL entries match no client"
         );
     }
+
+    /// <summary>Checks the form of an identity. One with a realm is always possible, because no rule may match its principal.</summary>
+    private static string? WhyNoPrincipalMatches(string id, CompatibilityOptions options) =>
+        id.Contains('@', StringComparison.Ordinal) ? null
+        : !options.KerberosRemoveRealm
+            ? "Kerberos identities keep their realm; copy ZooKeeper's kerberos.removeRealmFromPrincipal, "
+                + "kerberos.removeHostFromPrincipal and security.auth_to_local, which may be -D options"
+        : options.KerberosRemoveHost && id.Contains('/', StringComparison.Ordinal) ? "kerberos.removeHostFromPrincipal is true"
+        : null;
 
     private static string? WhyUnsatisfiable(
         string scheme,

@@ -18,6 +18,7 @@ internal sealed class KerberosAcceptor(ServiceKeys keys, KerberosNames names, IE
     private readonly ConcurrentDictionary<long, KerberosStep> _results = new();
     private readonly Dictionary<long, KerberosExchange> _exchanges = [];
     private readonly HashSet<string> _warnings = [];
+    private readonly ReplayCache _replays = new();
     private long _forgetWarningsAt;
 
     public void Begin(long exchange, ReadOnlySpan<byte> token)
@@ -62,7 +63,7 @@ internal sealed class KerberosAcceptor(ServiceKeys keys, KerberosNames names, IE
         try
         {
             if (!_exchanges.TryGetValue(number, out var exchange))
-                _exchanges[number] = exchange = new KerberosExchange(keys, principal => names.IdentityOf(principal, Warn));
+                _exchanges[number] = exchange = new KerberosExchange(keys, _replays, principal => names.IdentityOf(principal, Warn));
             return exchange.Step(token);
         }
         catch (Exception error)

@@ -7,7 +7,7 @@ namespace Quorate.Hosting;
 
 /// <summary>Implements the server of one SASL GSSAPI exchange (RFC 4752), without a security layer. It blocks on files.</summary>
 /// <param name="identityOf">Maps an authenticated principal to its identity.</param>
-internal sealed class KerberosExchange(ServiceKeys keys, Func<string, string> identityOf) : IDisposable
+internal sealed class KerberosExchange(ServiceKeys keys, ReplayCache replays, Func<string, string> identityOf) : IDisposable
 {
     private const byte NoSecurityLayer = 1;
 
@@ -52,10 +52,14 @@ internal sealed class KerberosExchange(ServiceKeys keys, Func<string, string> id
         using var library = new KerberosLibrary();
         _server = library.CreateServer(current);
         byte[]? reply = _server.GetOutgoingBlob(token, out var status);
-        if (status == NegotiateAuthenticationStatusCode.Completed)
-            return reply is [_, ..] ? new(Convert.ToBase64String(reply)) : Offer(_server);
-        var (code, text) = library.Diagnose(request);
-        throw new AuthenticationException($"{Explain((Error)code)} ({(code == 0 ? status.ToString() : text)})");
+        if (status != NegotiateAuthenticationStatusCode.Completed)
+        {
+            var (code, text) = library.Diagnose(request);
+            throw new AuthenticationException($"{Explain((Error)code)} ({(code == 0 ? status.ToString() : text)})");
+        }
+        if (!replays.TryAdd(KerberosToken.AuthenticatorOf(request), DateTimeOffset.UtcNow.ToUnixTimeSeconds(), library.IsWithinSkew))
+            throw new AuthenticationException(Explain(Error.Repeated));
+        return reply is [_, ..] ? new(Convert.ToBase64String(reply)) : Offer(_server);
     }
 
     private KerberosStep Offer(NegotiateAuthentication server)

@@ -18,7 +18,19 @@ internal sealed unsafe partial class KerberosLibrary : IDisposable
     private readonly nint _context;
     private nint _keytab;
 
-    public KerberosLibrary() => Check(krb5_init_context(out _context), "read krb5.conf");
+    public KerberosLibrary()
+    {
+        if (krb5_init_context(out _context) is not 0 and var code)
+        {
+            throw new AuthenticationException(
+                $"the Kerberos library cannot read krb5.conf: {Describe(code)}. It is stricter than Java: remove empty values, "
+                    + "comments after values, spaces in names and missing includes, or set kerberosConfig to a corrected copy"
+            );
+        }
+    }
+
+    /// <summary>Determines whether a Unix time is within the <c>clockskew</c> of krb5.conf.</summary>
+    public bool IsWithinSkew(long time) => krb5_check_clockskew(_context, unchecked((int)time)) == 0;
 
     /// <summary>Returns the default realm, or an empty string if there is none.</summary>
     public string DefaultRealm()
@@ -27,7 +39,7 @@ internal sealed unsafe partial class KerberosLibrary : IDisposable
             return "";
         string name = Marshal.PtrToStringUTF8(realm)!;
         krb5_free_default_realm(_context, realm);
-        return name;
+        return name.Trim('\''); // Java removes single quotes, and the library does not
     }
 
     /// <summary>Creates a server that has only these keys. It keeps them until it is disposed. Call this method only once.</summary>
@@ -117,6 +129,9 @@ internal sealed unsafe partial class KerberosLibrary : IDisposable
 
     [LibraryImport(Krb5)]
     private static partial void krb5_free_context(nint context);
+
+    [LibraryImport(Krb5)]
+    private static partial int krb5_check_clockskew(nint context, int time);
 
     [LibraryImport(Krb5)]
     private static partial int krb5_get_default_realm(nint context, out nint realm);

@@ -24,10 +24,12 @@ internal static partial class KerberosSettings
             using var library = new KerberosLibrary();
             string realm = given.KerberosRealm.Length > 0 ? given.KerberosRealm : library.DefaultRealm();
             var keys = new ServiceKeys(keytab, principal, realm, eventLog);
-            CheckReplayCache();
+            SelectReplayCache(isEmbedded);
             string ownRealm = keys.Principal.Split('@')[^1];
             if (realm.Length > 0 && realm != ownRealm)
                 eventLog.Log(LogEvent.Setting, 2, $"Kerberos: the rule DEFAULT applies to {realm}, not to {ownRealm}; see kerberosRealm");
+            if (realm.Length == 0)
+                eventLog.Log(LogEvent.Setting, 2, $"Kerberos: found no default realm, so it is {ownRealm}; to confirm, set kerberosRealm");
             return (keys, new KerberosNames(given, realm.Length > 0 ? realm : ownRealm));
         }
         catch (Exception error) when (error is FormatException or AuthenticationException or IOException)
@@ -67,11 +69,15 @@ internal static partial class KerberosSettings
             throw new AuthenticationException($"kerberosConfig would affect the whole application; start it with {ConfigVariable}={path}");
     }
 
-    private static void CheckReplayCache()
+    /// <summary>Disables the library's cache file unless it is requested, because a full disk would make every login fail.</summary>
+    private static void SelectReplayCache(bool isEmbedded)
     {
         if ((Environment.GetEnvironmentVariable("KRB5RCACHENAME") ?? Environment.GetEnvironmentVariable("KRB5RCACHETYPE")) is not null)
             return;
-        string folder = Environment.GetEnvironmentVariable("KRB5RCACHEDIR") ?? Environment.GetEnvironmentVariable("TMPDIR") ?? "/var/tmp";
+        string? folder = Environment.GetEnvironmentVariable("KRB5RCACHEDIR");
+        if (folder is null && !isEmbedded && setenv("KRB5RCACHETYPE", "none", 0) == 0)
+            return;
+        folder ??= Environment.GetEnvironmentVariable("TMPDIR") ?? "/var/tmp";
         if (access(folder, WriteAccess) != 0)
         {
             string cause = Marshal.GetLastPInvokeErrorMessage();

@@ -1,12 +1,18 @@
+using Quorate.Transport.Sockets;
+
 namespace Quorate.Hosting;
 
 /// <summary>The keys of the member's principal. They follow the keytab file, and remain while that file cannot be used.</summary>
 internal sealed class ServiceKeys
 {
+    private const int StartTimeoutMillis = 60_000;
+    private const int LoginTimeoutMillis = 1000;
+
     private readonly string _path;
     private readonly IEventLog _eventLog;
     private List<KeytabEntry> _entries = [];
     private string? _problem;
+    private Task<byte[]>? _read;
 
     /// <param name="principal">A name with or without a realm. An empty name or <c>*</c> selects the keytab's only principal.</param>
     /// <param name="realm">The default realm, or an empty string if there is none.</param>
@@ -15,7 +21,7 @@ internal sealed class ServiceKeys
     {
         _path = Path.GetFullPath(path);
         _eventLog = eventLog;
-        if (Reload() is { } problem)
+        if (Reload(StartTimeoutMillis) is { } problem)
             throw new FormatException($"{problem}; specify the service's keytab, and let the user '{Environment.UserName}' read it");
         bool isAny = principal is "" or "*";
         if (!isAny && realm.Length > 0 && !principal.Contains('@', StringComparison.Ordinal))
@@ -37,18 +43,26 @@ internal sealed class ServiceKeys
     /// <summary>Reads the file, and returns the current keys.</summary>
     public List<KeytabEntry> Read()
     {
-        string? problem = Reload();
+        string? problem = Reload(LoginTimeoutMillis);
         if (problem is not null && problem != _problem)
             _eventLog.Log(LogEvent.Setting, 2, $"Kerberos: {problem}; the previous keys stay in use until the file is repaired");
         _problem = problem;
         return _entries.FindAll(entry => entry.Principal == Principal);
     }
 
-    private string? Reload()
+    /// <summary>Reads on another thread, so that a stalled file system delays only one login.</summary>
+    private string? Reload(int timeoutMillis)
     {
+        bool isStalled = _read is { IsCompleted: false };
+        if (!isStalled)
+            _read = WorkerThreads.Shared.TryRun(() => File.ReadAllBytes(_path));
+        if (_read is null)
+            return $"cannot read the keytab {_path}: the member cannot start a thread";
+        if (isStalled || Task.WaitAny([_read], timeoutMillis) < 0)
+            return $"cannot read the keytab {_path}: the file system does not respond";
         try
         {
-            _entries = Keytab.Parse(File.ReadAllBytes(_path));
+            _entries = Keytab.Parse(_read.GetAwaiter().GetResult());
             return null;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
