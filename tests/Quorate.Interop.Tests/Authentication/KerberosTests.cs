@@ -46,11 +46,22 @@ public sealed class KerberosTests : IDisposable
     }
 
     [NeedsFact(Needs.Kerberos)]
-    public void Logins_continue_while_the_keytab_blocks()
+    public void Logins_continue_while_the_keytab_blocks_and_a_late_read_applies()
     {
         _cluster = ProcessCluster.Start(1, Options);
         AssertAcceptedAfter("rm service.keytab; mkfifo service.keytab; $client login $port");
         _cluster[0].Process.WaitForOutput("does not respond");
+        AssertAcceptedAfter(
+            "kadmin.local ktadd -k new zookeeper/localhost; cat new >service.keytab; kinit -kt client.keytab app; $client login $port"
+        );
+    }
+
+    [NeedsFact(Needs.Kerberos)]
+    public void Logins_continue_when_an_include_of_krb5_conf_breaks()
+    {
+        _realms.Shell("mkdir included; echo includedir $PWD/included | cat - krb5.conf >member.conf");
+        _cluster = ProcessCluster.Start(1, Options with { Arguments = ["--set", "kerberosConfig=" + _realms.PathOf("member.conf")] });
+        AssertAcceptedAfter("rmdir included");
     }
 
     [NeedsFact(Needs.Kerberos)]

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Quorate.Runtime.Recorder.Capture;
 using Quorate.Transport.Sockets;
 using Quorate.ZooKeeper;
@@ -24,8 +25,9 @@ internal sealed class KerberosAcceptor(ServiceKeys keys, KerberosNames names, IE
     public void Begin(long exchange, ReadOnlySpan<byte> token)
     {
         byte[] copy = token.ToArray();
+        long arrivedAt = Stopwatch.GetTimestamp();
         KerberosStep? step = null;
-        Action run = () => Complete(exchange, step ??= Step(exchange, copy));
+        Action run = () => Complete(exchange, step ??= Step(exchange, copy, arrivedAt));
         if (_thread.TryRun(() => OutOfMemory.Retry(run)) is null)
             Complete(exchange, new(Failure: "the member cannot start a thread; raise its memory or process limit"));
     }
@@ -58,13 +60,13 @@ internal sealed class KerberosAcceptor(ServiceKeys keys, KerberosNames names, IE
         wake?.Invoke();
     }
 
-    private KerberosStep Step(long number, byte[] token)
+    private KerberosStep Step(long number, byte[] token, long arrivedAt)
     {
         try
         {
             if (!_exchanges.TryGetValue(number, out var exchange))
                 _exchanges[number] = exchange = new KerberosExchange(keys, _replays, principal => names.IdentityOf(principal, Warn));
-            return exchange.Step(token);
+            return exchange.Step(token, arrivedAt);
         }
         catch (Exception error)
         {

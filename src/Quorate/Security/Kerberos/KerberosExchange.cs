@@ -30,14 +30,14 @@ internal sealed class KerberosExchange(ServiceKeys keys, ReplayCache replays, Fu
     }
 
     /// <exception cref="AuthenticationException">The login has failed.</exception>
-    public KerberosStep Step(byte[] token) =>
-        _server is null ? Accept(token)
+    public KerberosStep Step(byte[] token, long arrivedAt) =>
+        _server is null ? Accept(token, arrivedAt)
         : _hasOffered ? Conclude(_server, token)
         : Offer(_server);
 
     public void Dispose() => _server?.Dispose();
 
-    private KerberosStep Accept(byte[] token)
+    private KerberosStep Accept(byte[] token, long arrivedAt)
     {
         var request = KerberosToken.RequestOf(token);
         if (request.IsEmpty)
@@ -47,7 +47,7 @@ internal sealed class KerberosExchange(ServiceKeys keys, ReplayCache replays, Fu
                 $"the client uses {mechanism}, but this member uses Kerberos; configure the client with Krb5LoginModule or GSSAPI"
             );
         }
-        if (keys.Read() is not [_, ..] current)
+        if (keys.Read(arrivedAt) is not [_, ..] current)
             throw new AuthenticationException($"the keytab no longer has a key of {keys.Principal}; add its current key");
         using var library = new KerberosLibrary();
         _server = library.CreateServer(current);

@@ -15,6 +15,7 @@ internal sealed unsafe partial class KerberosLibrary : IDisposable
     private const int UseReplayCache = 1; // KRB5_AUTH_CONTEXT_DO_TIME
 
     private static readonly Lock s_identityLock = new();
+    private static nint s_permanentContext;
     private readonly nint _context;
     private nint _keytab;
 
@@ -27,6 +28,9 @@ internal sealed unsafe partial class KerberosLibrary : IDisposable
                     + "comments after values, spaces in names and missing includes, or set kerberosConfig to a corrected copy"
             );
         }
+        // While a context exists, the library parses krb5.conf again only if that file changes, so a broken include refuses no login.
+        if (s_permanentContext == 0)
+            _ = krb5_init_context(out s_permanentContext);
     }
 
     /// <summary>Determines whether a Unix time is within the <c>clockskew</c> of krb5.conf.</summary>

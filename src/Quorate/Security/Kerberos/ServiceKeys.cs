@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Quorate.Transport.Sockets;
 
 namespace Quorate.Hosting;
@@ -10,9 +11,10 @@ internal sealed class ServiceKeys
 
     private readonly string _path;
     private readonly IEventLog _eventLog;
-    private List<KeytabEntry> _entries = [];
+    private volatile List<KeytabEntry> _entries = [];
     private string? _problem;
-    private Task<byte[]>? _read;
+    private Task<string?>? _read;
+    private long _readAt;
 
     /// <param name="principal">A name with or without a realm. An empty name or <c>*</c> selects the keytab's only principal.</param>
     /// <param name="realm">The default realm, or an empty string if there is none.</param>
@@ -40,29 +42,36 @@ internal sealed class ServiceKeys
 
     public string Principal { get; }
 
-    /// <summary>Reads the file, and returns the current keys.</summary>
-    public List<KeytabEntry> Read()
+    /// <summary>Returns the current keys. Logins that wait together share one read, so a slow file does not delay each in turn.</summary>
+    /// <param name="arrivedAt">The <see cref="Stopwatch"/> timestamp at which the login's token arrived.</param>
+    public List<KeytabEntry> Read(long arrivedAt)
     {
-        string? problem = Reload(LoginTimeoutMillis);
+        string? problem = _readAt > arrivedAt ? _problem : Reload(LoginTimeoutMillis);
         if (problem is not null && problem != _problem)
             _eventLog.Log(LogEvent.Setting, 2, $"Kerberos: {problem}; the previous keys stay in use until the file is repaired");
         _problem = problem;
         return _entries.FindAll(entry => entry.Principal == Principal);
     }
 
-    /// <summary>Reads on another thread, so that a stalled file system delays only one login.</summary>
+    /// <summary>Reads on another thread, so that a stalled file system delays only one login. A late result still applies.</summary>
     private string? Reload(int timeoutMillis)
     {
+        _readAt = Stopwatch.GetTimestamp();
         bool isStalled = _read is { IsCompleted: false };
         if (!isStalled)
-            _read = WorkerThreads.Shared.TryRun(() => File.ReadAllBytes(_path));
+            _read = WorkerThreads.Shared.TryRun(Load);
         if (_read is null)
             return $"cannot read the keytab {_path}: the member cannot start a thread";
         if (isStalled || Task.WaitAny([_read], timeoutMillis) < 0)
             return $"cannot read the keytab {_path}: the file system does not respond";
+        return _read.GetAwaiter().GetResult();
+    }
+
+    private string? Load()
+    {
         try
         {
-            _entries = Keytab.Parse(_read.GetAwaiter().GetResult());
+            _entries = Keytab.Parse(File.ReadAllBytes(_path));
             return null;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
