@@ -60,6 +60,28 @@ public sealed class PipeliningTests
         Assert.Equal(101, ReadAll(client).Count);
     }
 
+    [Theory]
+    [InlineData(1_000)] // the pings are answered
+    [InlineData(60_000)]
+    [InlineData(500_000)]
+    public void Pings_keep_a_client_alive_while_its_replies_are_pending(int nodeBytes)
+    {
+        _server.AddNode("/n", new byte[nodeBytes]);
+        var client = Stall();
+        for (int i = 0; i < 9; i++)
+        {
+            _server.Sessions.Touched.Clear();
+            _server.Advance(client.Timeout / 3);
+            client.Post(OpCode.Ping, static _ => { });
+            Run(2);
+            Assert.False(client.IsClosed);
+            Assert.NotEmpty(_server.Sessions.Touched);
+        }
+        _server.Advance(client.Timeout);
+        Run(2);
+        Assert.True(client.IsClosed);
+    }
+
     private RawClient Stall()
     {
         var client = _server.Connect();

@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Frontends;
 /// is served slowly and costs little memory. Watch events, and old state that a long response needs, cannot wait. A client is disconnected
 /// in three cases:
 /// <code>
-/// 1. It reads nothing for its whole session timeout.
+/// 1. It reads nothing for its whole session timeout. A ZooKeeper client must also have sent nothing.
 /// 2. Its pending events exceed ServingLimits.MaxUnsentBytes.
 /// 3. All clients together exceed ServingLimits.MaxUnsentMemberBytes, and this client has been stalled the longest.
 /// </code>

@@ -216,6 +216,20 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     // Bytes of unhandled and parked requests that are charged to the member's client memory, and the unhandled ones.
     private int _input;
     private int _unhandled;
+    private long _receivedAt;
+
+    /// <summary>
+    /// Counts new input as a sign of life while output is pending. The operating system buffers megabytes, so a slow reader can appear to
+    /// read nothing for its whole timeout (sessions.md §7.2). Call it before <see cref="HoldInput"/>.
+    /// </summary>
+    private protected void TrackInput(int bytes)
+    {
+        if (bytes <= _unhandled || _unread == 0 || _stage != Stage.Open)
+            return;
+        _receivedAt = _shares.Now;
+        if (IsReadingAhead)
+            KeepAlive();
+    }
 
     /// <summary>Charges the input that stays unhandled after this turn, and closes the connection if it does not fit.</summary>
     private protected void HoldInput(int bytes)
@@ -401,7 +415,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         if (_turn != _shares.Turn)
             TrackReadProgress();
         long events = _left + BehindBytes;
-        if (_left > 0 && now - ReadAt > StallTimeoutMicros)
+        if (_left > 0 && now - Math.Max(ReadAt, _receivedAt) > StallTimeoutMicros)
         {
             long seconds = (now - ReadAt) / 1_000_000;
             string detail = string.Create(

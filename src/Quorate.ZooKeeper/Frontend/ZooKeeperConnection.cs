@@ -72,6 +72,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
             return bytes.Length;
         if (MustWait(bytes.Length))
             return 0;
+        TrackInput(bytes.Length);
         BeginTurn();
         Drain();
         int used = 0;
