@@ -64,6 +64,23 @@ public sealed class KerberosTests : IDisposable
         AssertAcceptedAfter("rmdir included");
     }
 
+    [NeedsTheory(Needs.Kerberos)]
+    [InlineData("QUORATE_KERBEROSCONFIG", "conf/member.conf")]
+    [InlineData("KRB5_CONFIG", "missing:empty:conf")]
+    [InlineData("KRB5_CONFIG", "missing")]
+    public void Logins_continue_when_krb5_conf_becomes_invalid(string variable, string files)
+    {
+        _realms.Shell("mkdir conf; touch empty; cp krb5.conf conf/member.conf");
+        string[] settings = ["kerberosKeytab=" + _realms.PathOf("service.keytab"), "kerberosPrincipal=zookeeper/localhost"];
+        string paths = string.Join(':', files.Split(':').Select(_realms.PathOf));
+        _cluster = ProcessCluster.Start(1, new ClusterOptions { Settings = settings, Environment = [(variable, paths)] });
+        // The library checks a file at most once per second.
+        AssertAcceptedAfter(
+            "echo [broken | tee missing empty conf/member.conf; edited=$EPOCHSECONDS; "
+                + "while ((EPOCHSECONDS == edited)); do $client login $port; done"
+        );
+    }
+
     [NeedsFact(Needs.Kerberos)]
     public void By_default_a_login_writes_no_file_and_a_token_works_once()
     {

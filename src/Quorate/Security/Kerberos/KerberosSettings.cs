@@ -4,11 +4,8 @@ using System.Security.Authentication;
 namespace Quorate.Hosting;
 
 /// <summary>Checks everything that a Kerberos login needs, so that a wrong configuration stops the start (access.md §8).</summary>
-internal static partial class KerberosSettings
+internal static class KerberosSettings
 {
-    private const int ReadAccess = 4;
-    private const int WriteAccess = 2;
-    private const string ConfigVariable = "KRB5_CONFIG";
     private const string NegotiateHandler = "Microsoft.AspNetCore.Authentication.Negotiate";
 
     /// <summary>Returns the keys and the name rules, or null if Kerberos is not configured.</summary>
@@ -20,11 +17,11 @@ internal static partial class KerberosSettings
         try
         {
             CheckProcess();
-            SelectConfig(given.KerberosConfig, isEmbedded);
+            KerberosEnvironment.SelectConfig(given.KerberosConfig, isEmbedded, eventLog);
             using var library = new KerberosLibrary();
             string realm = given.KerberosRealm.Length > 0 ? given.KerberosRealm : library.DefaultRealm();
             var keys = new ServiceKeys(keytab, principal, realm, eventLog);
-            SelectReplayCache(isEmbedded);
+            KerberosEnvironment.SelectReplayCache(isEmbedded);
             string ownRealm = keys.Principal.Split('@')[^1];
             if (realm.Length > 0 && realm != ownRealm)
                 eventLog.Log(LogEvent.Setting, 2, $"Kerberos: the rule DEFAULT applies to {realm}, not to {ownRealm}; see kerberosRealm");
@@ -55,39 +52,4 @@ internal static partial class KerberosSettings
             );
         }
     }
-
-    /// <summary>Sets the variable in the native environment, which .NET's own method does not change.</summary>
-    private static void SelectConfig(string path, bool isEmbedded)
-    {
-        if (path.Length == 0)
-            return;
-        if (access(path, ReadAccess) != 0)
-            throw new IOException($"cannot read kerberosConfig (java.security.krb5.conf) {path}: {Marshal.GetLastPInvokeErrorMessage()}");
-        if (path == Environment.GetEnvironmentVariable(ConfigVariable))
-            return;
-        if (isEmbedded || setenv(ConfigVariable, Path.GetFullPath(path), 1) != 0)
-            throw new AuthenticationException($"kerberosConfig would affect the whole application; start it with {ConfigVariable}={path}");
-    }
-
-    /// <summary>Disables the library's cache file unless it is requested, because a full disk would make every login fail.</summary>
-    private static void SelectReplayCache(bool isEmbedded)
-    {
-        if ((Environment.GetEnvironmentVariable("KRB5RCACHENAME") ?? Environment.GetEnvironmentVariable("KRB5RCACHETYPE")) is not null)
-            return;
-        string? folder = Environment.GetEnvironmentVariable("KRB5RCACHEDIR");
-        if (folder is null && !isEmbedded && setenv("KRB5RCACHETYPE", "none", 0) == 0)
-            return;
-        folder ??= Environment.GetEnvironmentVariable("TMPDIR") ?? "/var/tmp";
-        if (access(folder, WriteAccess) != 0)
-        {
-            string cause = Marshal.GetLastPInvokeErrorMessage();
-            throw new IOException($"cannot write the replay cache in {folder}: {cause}; set KRB5RCACHEDIR to a writable directory");
-        }
-    }
-
-    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int setenv(string name, string value, int overwrite);
-
-    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
-    private static partial int access(string path, int mode);
 }
