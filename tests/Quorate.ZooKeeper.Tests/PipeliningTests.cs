@@ -82,6 +82,25 @@ public sealed class PipeliningTests
         Assert.True(client.IsClosed);
     }
 
+    [Fact]
+    public void A_slow_reader_stays_connected_while_the_writes_of_others_wait_for_the_window()
+    {
+        _server.AddNode("/n", new byte[60_000]);
+        var reader = Stall();
+        var writers = Enumerable.Range(0, 100).Select(i => _server.Connect($"127.0.1.{i}:40000")).ToList();
+        _server.Sessions.WindowSize = 0;
+        foreach (var writer in writers)
+            Assert.Equal(1, Send(writer, 1));
+        for (int i = 0; i < 6; i++)
+        {
+            _server.Advance(reader.Timeout / 3);
+            reader.Post(OpCode.Ping, static _ => { });
+            Run(2);
+        }
+        Assert.False(reader.IsClosed);
+        Assert.Equal(46, ReadAll(reader).Count);
+    }
+
     private RawClient Stall()
     {
         var client = _server.Connect();

@@ -105,9 +105,10 @@ internal sealed class ClientMemory(MemoryLimits limits)
 
     /// <summary>
     /// Determines whether more requests may be received from a client that is not reading. All such clients leave half of the input budget
-    /// to the others, and each takes at most three quarters of what they have left for it.
+    /// to the others, and each takes at most three quarters of what they have left for it. A client that holds little is exempt,
+    /// because a slow reader loses its connection unless its pings are received.
     /// </summary>
-    public bool MayReadAhead(int held) => held < MaxReadAheadBytes && Input + held / 3 < limits.Input / 2;
+    public bool MayReadAhead(int held) => held < ModestBytes || (held < MaxReadAheadBytes && Input + held / 3 < limits.Input / 2);
 
     /// <summary>Charges a new connection. Returns <see langword="false"/> if it must be closed.</summary>
     public bool TryAddConnection(bool isSecure, bool isLocal)
