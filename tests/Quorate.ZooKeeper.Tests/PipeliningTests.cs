@@ -101,6 +101,24 @@ public sealed class PipeliningTests
         Assert.Equal(46, ReadAll(reader).Count);
     }
 
+    [Theory]
+    [InlineData(100, 50)]
+    [InlineData(500_000, 1)]
+    public void With_little_output_capacity_the_member_continues_at_once_unless_the_client_stalls(int nodeBytes, int reads)
+    {
+        var server = new TestServer(new FrontendOptions { MaxAheadBytes = 1024 });
+        server.AddNode("/n", new byte[nodeBytes]);
+        var client = server.Connect();
+        server.Frontend.Poll(server.Sessions.Now);
+        for (int i = 0; i < reads; i++)
+            client.Post(OpCode.GetData, RawClient.PathFlag("/n"));
+        client.Connection.Turn();
+        server.Frontend.Poll(server.Sessions.Now);
+        Assert.True(server.Frontend.Shares.NextWake <= server.Sessions.Now.Micros);
+        server.Turn();
+        Assert.True(server.Frontend.Shares.NextWake > server.Sessions.Now.Micros);
+    }
+
     private RawClient Stall()
     {
         var client = _server.Connect();

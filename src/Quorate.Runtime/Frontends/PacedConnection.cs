@@ -442,9 +442,11 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Gets whether the socket is read although no request can be handled.</summary>
     private protected bool IsReadingAhead => _hold != Hold.None && _connection.Reading;
 
-    /// <summary>Gets the time at which <see cref="UpdateReadAhead"/> may decide differently, even without any input.</summary>
+    /// <summary>Gets the time at which <see cref="CheckOutput"/> may decide differently, even without any input.</summary>
     internal long ReadAheadWake =>
-        !WaitsForClient || IsReadingAhead ? Instant.Never
+        !WaitsForClient ? Instant.Never
+        : _left == 0 ? _shares.Now // a send that completes at once does not wake the event loop
+        : IsReadingAhead ? Instant.Never
         : ReadAt + ReadAheadMicros > _shares.Now ? ReadAt + ReadAheadMicros
         : ReadAt + StallTimeoutMicros / 2;
 

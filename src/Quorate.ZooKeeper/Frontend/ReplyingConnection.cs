@@ -209,7 +209,7 @@ internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connectio
             long max = Math.Min(Frontend.Options.TurnReplyBytes - _turnBytes, capacity);
             if (max <= 0)
             {
-                if (capacity > 0)
+                if (capacity > 0 || _left == 0) // a send that completes at once does not wake the event loop
                     ScheduleLongResponse();
                 else
                     _shares.Backlog.Add(this);
