@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Quorate.Interop.Tests.Conformance;
 
 /// <summary>Compares when sessions and TTL nodes expire on ZooKeeper and on Quorate, side by side and with the same settings.</summary>
-[Collection(Exclusive.Name)]
+[Collection(Exclusive.Name), Trait("Category", "Exclusive")]
 public sealed class ExpiryTests(ITestOutputHelper output) : IDisposable
 {
     private const int SessionCount = 12;
