@@ -119,6 +119,38 @@ public sealed class PipeliningTests
         Assert.True(server.Frontend.Shares.NextWake > server.Sessions.Now.Micros);
     }
 
+    [Fact]
+    public void Busy_writers_take_turns_at_a_full_write_window()
+    {
+        const int writes = 20;
+        var server = new TestServer(appliesImmediately: false);
+        RawClient[] clients = [server.Connect(), server.Connect(), server.Connect()];
+        server.Sessions.WindowSize = 2;
+        foreach (var client in clients)
+            for (int i = 0; i < writes; i++)
+                client.Post(OpCode.Delete, DeleteMissingNode);
+        int requestBytes = clients[0].Connection.Unconsumed / writes;
+
+        for (int opening = 0; opening < 2 * clients.Length; opening++)
+        {
+            server.Frontend.Poll(server.Sessions.Now);
+            foreach (var client in clients.OrderBy(static client => client.Connection.AgainOrder))
+                client.Connection.Turn();
+            server.Sessions.Touched.Clear();
+            server.Sessions.ApplyAll();
+            Assert.Equal(clients.Length, server.Sessions.Touched.Count);
+            Assert.DoesNotContain(clients, static client => client.Connection.Reading); // a readable socket would overtake the others
+        }
+
+        Assert.Equal([4, 4, 4], clients.Select(client => writes - client.Connection.Unconsumed / requestBytes));
+
+        static void DeleteMissingNode(ByteWriter w)
+        {
+            w.JuteString("/missing");
+            w.JuteInt(-1);
+        }
+    }
+
     private RawClient Stall()
     {
         var client = _server.Connect();

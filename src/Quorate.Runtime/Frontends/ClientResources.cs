@@ -117,11 +117,15 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
                 _fresh.Enqueue(waiting);
     }
 
-    /// <summary>Resumes the clients that wait for capacity in the write window or the log.</summary>
+    /// <summary>
+    /// Resumes the clients that wait for capacity in the write window or the log, beginning with the one that was served least recently.
+    /// The first ones fill the window and are the first to wait again, so the order of arrival would starve the others.
+    /// </summary>
     internal void WindowOpened()
     {
         if (_awaitingWindow.Count == 0)
             return;
+        _awaitingWindow.Sort(static (a, b) => (a.ServedTurn, a.Awaiting).CompareTo((b.ServedTurn, b.Awaiting)));
         foreach (var client in _awaitingWindow)
         {
             client.Awaiting = -1;

@@ -217,6 +217,11 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     private int _input;
     private int _unhandled;
     private long _receivedAt;
+    private long _earlierServedTurn;
+    private bool _isResuming;
+
+    /// <summary>Gets the last turn in which a request of this connection was handled, or 0.</summary>
+    internal long ServedTurn => _turnRequests > 0 ? _turn : _earlierServedTurn;
 
     /// <summary>
     /// Counts new input as a sign of life while output is pending. The operating system buffers megabytes, so a slow reader can appear to
@@ -280,6 +285,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     {
         if (_turn == _shares.Turn)
             return;
+        _earlierServedTurn = ServedTurn;
         _turn = _shares.Turn;
         if (_turnBytes > 0)
             _estimatedCost = _turnBytes;
@@ -337,6 +343,8 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Checks whether all requests must wait, and if so charges the input that stays unhandled.</summary>
     private protected bool MustWait(int inputBytes)
     {
+        if (_isResuming)
+            EndResuming();
         if (_sessions.IsSilent)
         {
             Pause(Hold.Proof);
@@ -379,7 +387,28 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         _shares.AwaitWindow(this);
     }
 
-    internal void Resume() => Release(Hold.Window);
+    /// <summary>
+    /// Retries the waiting write in the next turn. A socket stays paused until then, because readable sockets are handled first, and would
+    /// overtake the clients that were resumed earlier.
+    /// </summary>
+    internal void Resume()
+    {
+        if (_stage == Stage.Open)
+            KeepAlive(); // its pings wait behind the write
+        _isResuming = !IsChannel;
+        if (_isResuming)
+            _connection.Again();
+        else
+            Release(Hold.Window);
+    }
+
+    private void EndResuming()
+    {
+        _isResuming = false;
+        _hold &= ~Hold.Window;
+        if (_hold == Hold.None)
+            _connection.Reading = true;
+    }
 
     /// <summary>Leaves the current request unread until <see cref="RetryRequest"/>.</summary>
     /// <returns>Always false, which means that the request was not consumed.</returns>

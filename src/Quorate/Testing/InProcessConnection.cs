@@ -36,7 +36,7 @@ internal sealed class InProcessConnection(InProcessNetwork network) : Connection
     }
 
     /// <summary>Posts from another thread, because a loop runs its own posts in the same turn, whose budget the owner has spent.</summary>
-    public override void Again() => ThreadPool.UnsafeQueueUserWorkItem(_ => network.Post(() => Receive([])), null);
+    public override void Again() => ThreadPool.UnsafeQueueUserWorkItem(_ => network.Post(Deliver), null);
 
     public override void Close()
     {
@@ -78,7 +78,13 @@ internal sealed class InProcessConnection(InProcessNetwork network) : Connection
     private void Receive(byte[] bytes)
     {
         _input = _input.Length == 0 ? bytes : [.. _input, .. bytes];
-        if (_isReading && Owner is { } owner)
+        if (_isReading)
+            Deliver();
+    }
+
+    private void Deliver()
+    {
+        if (Owner is { } owner)
             _input = _input[owner.OnBytes(this, _input)..];
     }
 }

@@ -3,6 +3,7 @@ namespace Quorate.ZooKeeper.Tests.Support;
 /// <summary>The transport's side of a connection. It keeps input until that is consumed, and collects the output.</summary>
 internal sealed class FakeConnection : Connection
 {
+    private static long s_lastAgain;
     private readonly ByteWriter _input = new();
 
     public FakeConnection(long number, string remote)
@@ -14,6 +15,10 @@ internal sealed class FakeConnection : Connection
     public bool Closed { get; private set; }
     public bool Aborted { get; private set; }
     public bool AskedAgain { get; private set; }
+
+    /// <summary>Gets the order in which the real transport would resume this connection.</summary>
+    public long AgainOrder { get; private set; }
+
     public bool Flushed { get; private set; }
     public override bool Reading { get; set; } = true;
     public int Unconsumed => _input.Length;
@@ -21,7 +26,12 @@ internal sealed class FakeConnection : Connection
 
     public override void Flush() => Flushed = true;
 
-    public override void Again() => AskedAgain = true;
+    public override void Again()
+    {
+        if (!AskedAgain)
+            AgainOrder = Interlocked.Increment(ref s_lastAgain);
+        AskedAgain = true;
+    }
 
     public override void Close() => Closed = true;
 
