@@ -161,6 +161,7 @@ public sealed class FramesTests(SingleServer server, ITestOutputHelper output) :
         _ = s.CallOrThrow(Op.Ping, []);
         server.Member.Process.WaitForOutput("was disconnected: it is not reading its responses: nothing was read for ");
         long growth = Resident(pid) - before;
+        Wait.Until(() => Record.Exception(() => stalled.Send(request)) is SocketException, "the connection is closed");
         output.WriteLine($"resident grew by {growth >> 20} MiB");
         Assert.True(growth < 50L << 20, $"resident grew by {growth >> 20} MiB");
         _ = s.CallOrThrow(Op.Delete, Op.PathVersion("/fat", -1));
