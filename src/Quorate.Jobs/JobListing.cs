@@ -60,6 +60,8 @@ internal static class JobListing
         CancellationToken cancellationToken
     )
     {
+        // The count is read first. Otherwise a run that ends between the two reads would appear as neither pending nor finished.
+        var pending = await queue.CountAsync(cancellationToken).ConfigureAwait(false);
         var runs = JobJson.TryRead<RunRecord>((await store.Runs.GetAsync(name, cancellationToken).ConfigureAwait(false))?.Value);
         return new(name, record.Schedule.Expression, record.Schedule.TimeZone)
         {
@@ -72,7 +74,7 @@ internal static class JobListing
             LastFailure = runs?.LastFailure,
             RecentRuns = runs?.Recent() ?? [],
             QueueName = queue.Name,
-            Pending = await queue.CountAsync(cancellationToken).ConfigureAwait(false),
+            Pending = pending,
             DeadLetters = await queue.DeadLetters.CountAsync(cancellationToken).ConfigureAwait(false),
         };
     }
