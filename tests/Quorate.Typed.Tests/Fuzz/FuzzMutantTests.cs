@@ -11,7 +11,7 @@ public class FuzzMutantTests
     public void Trusting_the_serving_time_of_a_byzantine_member_ends_sessions_early() =>
         PlantedBug.AssertFails(
             Mutant.PbftServingTimeTrusted,
-            static () => new LinkFuzzTests().With_pbft_one_member_cannot_change_when_sessions_expire(3L << 61),
+            static () => new LinkFuzzTests().With_pbft_one_member_cannot_change_when_sessions_expire(long.MaxValue),
             static e => e is NotNullException
         );
 }

@@ -63,8 +63,8 @@ public class LinkFuzzTests
         }
     }
 
-    /// <summary>Members wait twice the longest serving time that any of them reports. Twice the first value overflows.</summary>
-    [Theory, InlineData(3L << 61), InlineData(1L << 60)]
+    /// <summary>The expiry margin includes the longest serving time that any member reports. The first value overflows it.</summary>
+    [Theory, InlineData(long.MaxValue), InlineData(1L << 60)]
     public void With_pbft_one_member_cannot_change_when_sessions_expire(long serveMicros)
     {
         const int serveMicrosAt = 1 + 3 * sizeof(long) + 1 + 5 * sizeof(long);
