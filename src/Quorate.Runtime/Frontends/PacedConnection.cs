@@ -242,6 +242,8 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         _unhandled = bytes;
         if (_stage != Stage.Gone && !_shares.Memory.HoldInput(ref _input, bytes + ParkedBytes + ReadAheadBytes))
             Disconnect(2, Memory.ClientMemory.InputFull);
+        if (_hold == Hold.None && _stage != Stage.Gone)
+            _connection.Reading = true; // see EndResuming
     }
 
     /// <summary>
@@ -402,12 +404,14 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
             Release(Hold.Window);
     }
 
+    /// <summary>
+    /// Leaves the socket paused until <see cref="HoldInput"/>. Unpausing it requests another turn, so a client that must wait again would
+    /// keep its place ahead of the others.
+    /// </summary>
     private void EndResuming()
     {
         _isResuming = false;
         _hold &= ~Hold.Window;
-        if (_hold == Hold.None)
-            _connection.Reading = true;
     }
 
     /// <summary>Leaves the current request unread until <see cref="RetryRequest"/>.</summary>

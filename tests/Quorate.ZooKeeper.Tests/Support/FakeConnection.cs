@@ -5,6 +5,7 @@ internal sealed class FakeConnection : Connection
 {
     private static long s_lastAgain;
     private readonly ByteWriter _input = new();
+    private bool _isReading = true;
 
     public FakeConnection(long number, string remote)
     {
@@ -20,9 +21,19 @@ internal sealed class FakeConnection : Connection
     public long AgainOrder { get; private set; }
 
     public bool Flushed { get; private set; }
-    public override bool Reading { get; set; } = true;
     public int Unconsumed => _input.Length;
     public bool IsClosed => Closed || Aborted;
+
+    public override bool Reading
+    {
+        get => _isReading;
+        set
+        {
+            if (value && !_isReading && _input.Length > 0)
+                Again();
+            _isReading = value;
+        }
+    }
 
     public override void Flush() => Flushed = true;
 
