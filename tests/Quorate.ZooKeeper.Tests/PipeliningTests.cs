@@ -143,12 +143,34 @@ public sealed class PipeliningTests
         }
 
         Assert.Equal([4, 4, 4], clients.Select(client => writes - client.Connection.Unconsumed / requestBytes));
+    }
 
-        static void DeleteMissingNode(ByteWriter w)
-        {
-            w.JuteString("/missing");
-            w.JuteInt(-1);
-        }
+    [Fact]
+    public void A_new_write_does_not_overtake_one_that_waited_for_the_window()
+    {
+        var server = new TestServer(appliesImmediately: false);
+        var (waiting, late) = (server.Connect(), server.Connect());
+        server.Sessions.WindowSize = 2;
+        for (int i = 0; i < 3; i++)
+            waiting.Post(OpCode.Delete, DeleteMissingNode);
+        waiting.Connection.Turn();
+        server.Sessions.ApplyAll();
+
+        late.Post(OpCode.Delete, DeleteMissingNode);
+        late.Connection.Turn();
+        waiting.Connection.Turn();
+        Assert.NotEqual(0, late.Connection.Unconsumed);
+        Assert.Equal(0, waiting.Connection.Unconsumed);
+
+        server.Frontend.Poll(server.Sessions.Now);
+        late.Connection.Turn();
+        Assert.Equal(0, late.Connection.Unconsumed);
+    }
+
+    private static void DeleteMissingNode(ByteWriter w)
+    {
+        w.JuteString("/missing");
+        w.JuteInt(-1);
     }
 
     private RawClient Stall()

@@ -14,6 +14,7 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
     private readonly List<IAdmittedClient> _newest = [];
     private readonly List<PacedConnection> _awaitingWindow = [];
     private readonly List<PacedConnection> _awaitingProof = [];
+    private bool _hasYielded;
 
     /// <summary>Gets the number of connections that were refused because of the limit per address or the memory budget.</summary>
     public long Rejected { get; private set; }
@@ -36,7 +37,7 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
     {
         get
         {
-            if (Turns.HasWork)
+            if (Turns.HasWork || _hasYielded)
                 return 0;
             long wake = _fresh.Count > 0 ? _fresh.Peek().Deadline : Instant.Never;
             return Math.Min(wake, Math.Min(Backlog.NextWake, Disconnects.NextWake));
@@ -45,6 +46,9 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
 
     /// <summary>Gets the number of connections whose next write or handshake waits for the write window.</summary>
     internal int AwaitingWindow => _awaitingWindow.Count;
+
+    /// <summary>Gets or sets whether the window has opened for waiting clients, and none of them has had its turn yet.</summary>
+    internal bool IsWindowReserved { get; set; }
 
     /// <summary>Admits a new client. Returns false if its address has too many connections, or the member has no memory for it.</summary>
     internal bool Admit(IAdmittedClient client)
@@ -94,6 +98,8 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
         ResumeAfterProof();
         Backlog.Poll(now);
         Turns.Poll();
+        if (_hasYielded)
+            ResumeWriters();
         Turn++;
         foreach (var client in _newest)
             _fresh.Enqueue((client, now.Micros + Limits.HandshakeMillis * Instant.MicrosPerMilli));
@@ -117,12 +123,26 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
                 _fresh.Enqueue(waiting);
     }
 
+    internal void WindowOpened()
+    {
+        IsWindowReserved |= _awaitingWindow.Count > 0;
+        ResumeWriters();
+    }
+
+    /// <summary>Returns false if a write would overtake resumed clients. The caller then waits, and the next poll resumes it.</summary>
+    internal bool TryUseWindow()
+    {
+        _hasYielded |= IsWindowReserved;
+        return !IsWindowReserved;
+    }
+
     /// <summary>
     /// Resumes the clients that wait for capacity in the write window or the log, beginning with the one that was served least recently.
     /// The first ones fill the window and are the first to wait again, so the order of arrival would starve the others.
     /// </summary>
-    internal void WindowOpened()
+    private void ResumeWriters()
     {
+        _hasYielded = false;
         if (_awaitingWindow.Count == 0)
             return;
         _awaitingWindow.Sort(static (a, b) => (a.ServedTurn, a.Awaiting).CompareTo((b.ServedTurn, b.Awaiting)));

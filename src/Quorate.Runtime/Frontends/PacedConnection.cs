@@ -410,7 +410,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// </summary>
     private void EndResuming()
     {
-        _isResuming = false;
+        _isResuming = _shares.IsWindowReserved = false;
         _hold &= ~Hold.Window;
     }
 

@@ -292,7 +292,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
 
     private bool DispatchWrite(int xid, int op, ref JuteReader r)
     {
-        if (IsReadOnly || _sessions.WindowOpen)
+        if (IsReadOnly || (_sessions.WindowOpen && (_turnGranted || _shares.TryUseWindow())))
             return op == OpCode.CloseSession ? QueueClose(xid) : Forward(xid, op, ref r);
         WaitForWindow();
         return false;
