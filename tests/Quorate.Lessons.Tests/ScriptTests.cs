@@ -70,7 +70,7 @@ public sealed class ScriptTests
         Assert.Equal("error.inFlight 200", Builds.Describe(Builds.Shipped(script + ";duplicate 1").Error));
     }
 
-    [Fact, Trait("Tier", "Slow")]
+    [Fact]
     public void Idle_time_is_limited_too() =>
         Assert.Equal("error.inputs", Builds.Describe(Builds.Shipped("raft 7;timeout n1;settle" + Repeat(";wait 5000", 200)).Error));
 

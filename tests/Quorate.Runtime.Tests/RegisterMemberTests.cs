@@ -173,7 +173,7 @@ public class RegisterMemberTests
         Assert.Equal("newer", Ask(_all.Count - 1, ChangeKind.Read));
     }
 
-    [Theory, InlineData("runs"), InlineData("restarts"), InlineData("is down")]
+    [Theory, InlineData("runs"), InlineData("restarts"), InlineData("is down"), Trait("Tier", "Slow")]
     public void A_copy_that_has_voted_stops_the_group_until_it_is_emptied(string state)
     {
         StartThreeAndCopyLast(out var disk, missesWrite: 2).Endpoint.Kill();
@@ -251,7 +251,7 @@ public class RegisterMemberTests
         Assert.Null(olderCopy.Failed); // an emptied member does not make the others a quorum
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void Copies_of_replaced_directories_that_have_voted_cause_a_conflict()
     {
         StartThreeAndCopyLast(out _).Endpoint.Kill();

@@ -5,7 +5,7 @@
 #   timed   It uses processes, sockets or real clocks, and mostly waits. These jobs run one after another.
 #   cpu     It only computes. Two of these jobs run beside the timed one, and get the processor time that it leaves idle.
 # Within a job, a few test classes run at once. Tests with the trait Category=Exclusive form a timed job that runs one test at a time.
-# Tests with the trait Category=Simulated form a cpu job.
+# Tests with the trait Category=Simulated form a cpu job. The quick tier runs neither kind.
 
 # The projects in the cpu lane. All others are timed.
 cpu_projects=" Analyzers Kernel Lessons Packages Primitives Protocols Runtime Simulation Style Typed ZooKeeper "
@@ -120,11 +120,11 @@ plan_project() {
         plan_classes $lane "$name" $needs "$dll"
     else
         if uses_trait "$project" Category Simulated; then
-            echo "cpu $name.Simulated - $dll ${rest}Category=Simulated"
+            [ "$tier" = quick ] || echo "cpu $name.Simulated - $dll ${rest}Category=Simulated"
             rest+='Category!=Simulated&'
         fi
         if uses_trait "$project" Category Exclusive; then
-            echo "timed $name.Exclusive $needs $dll ${rest}Category=Exclusive"
+            [ "$tier" = quick ] || echo "timed $name.Exclusive $needs $dll ${rest}Category=Exclusive"
             rest+='Category!=Exclusive&'
         fi
         echo "$lane $name $needs $dll ${rest%&}"

@@ -33,7 +33,7 @@ public sealed partial class GroupExportTests
         }.Select(Encoding.UTF8.GetBytes),
     ];
 
-    [Theory]
+    [Theory, Trait("Tier", "Slow")]
     [InlineData("copy=3:partition-by=key")]
     [InlineData("copy=2:zab")]
     public async Task Every_kind_works_in_a_group_with_other_settings(string groups)

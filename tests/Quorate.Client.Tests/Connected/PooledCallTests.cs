@@ -28,7 +28,7 @@ public class PooledCallTests(MemberFixture member) : IClassFixture<MemberFixture
         }
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public async Task Concurrent_methods_keep_their_own_state_and_context()
     {
         for (int round = 0; round < 3; round++)

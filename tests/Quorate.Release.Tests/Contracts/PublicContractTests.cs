@@ -18,7 +18,7 @@ public class PublicContractTests
     public void Every_command_keeps_its_flags(string release) =>
         AssertContainsRecordedLines(release, "commands.txt", CommandLines.Of(Cli.Program.Root()));
 
-    [Theory, MemberData(nameof(Recorded.Releases), MemberType = typeof(Recorded))]
+    [Theory, MemberData(nameof(Recorded.Releases), MemberType = typeof(Recorded)), Trait("Tier", "Slow")]
     public async Task Every_route_keeps_its_status_codes_fields_and_metrics(string release) =>
         AssertContainsRecordedLines(release, "http.txt", await s_httpLines.Value);
 

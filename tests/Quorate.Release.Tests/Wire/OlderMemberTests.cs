@@ -3,7 +3,7 @@ namespace Quorate.Release.Tests.Wire;
 /// <summary>Runs the current client against the recorded responses of a member that lacks its newer reads.</summary>
 public class OlderMemberTests
 {
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public async Task Newer_reads_ask_for_an_upgrade_and_the_session_continues()
     {
         await using var member = new RecordedMember(Recorded.PathOf("0.1.1", "wire/reads.txt"));

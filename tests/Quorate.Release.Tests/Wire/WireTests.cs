@@ -5,7 +5,7 @@ public class WireTests
 {
     public static TheoryData<string, string> Recordings => Recorded.Files("wire", ".wire");
 
-    [Theory, MemberData(nameof(Recordings))]
+    [Theory, MemberData(nameof(Recordings)), Trait("Tier", "Slow")]
     public async Task The_server_responds_to_the_requests_of_an_earlier_release_as_that_release_did(string release, string name)
     {
         const string groupHeader = "# group: ";

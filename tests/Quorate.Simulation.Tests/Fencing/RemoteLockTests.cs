@@ -115,7 +115,7 @@ public class RemoteLockTests
     }
 
     /// <summary>The first release of the wire protocol documented only the lock's name, wherever the lock and the data are.</summary>
-    [Theory, InlineData(0), InlineData(100)]
+    [Theory, InlineData(0), InlineData(100), Trait("Tier", "Slow")]
     public void A_name_without_its_group_has_the_same_mark_whichever_partition_is_ahead(int rootGrants)
     {
         for (int i = 0; i < rootGrants; i++)

@@ -58,7 +58,7 @@ public class LargeClusterTests
     /// 1. The root's only voter stops. 2. A learner's directory is copied, and the learner continues. 3. The copy is restored. Only the
     /// other running replica can detect this, and it starts last.
     /// </summary>
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void A_learner_stops_a_peer_that_runs_on_an_older_copy()
     {
         var cluster = Grow(1, 7);

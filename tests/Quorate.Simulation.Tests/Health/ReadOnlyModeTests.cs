@@ -11,7 +11,7 @@ public class ReadOnlyModeTests
 {
     private const long DelayMicros = 2_000_000;
 
-    [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos"), InlineData("totem"), InlineData("pbft")]
+    [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos"), InlineData("totem"), InlineData("pbft"), Trait("Tier", "Slow")]
     public void The_mode_lasts_from_the_loss_of_the_quorum_until_its_return(string protocol)
     {
         var cluster = Start(protocol);
@@ -116,7 +116,7 @@ public class ReadOnlyModeTests
         Assert.DoesNotContain(fork.Members, IsReadOnly);
     }
 
-    [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos"), InlineData("totem")]
+    [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos"), InlineData("totem"), Trait("Tier", "Slow")]
     public void Under_crashes_only_committed_data_is_served_and_replicated_sessions_get_no_answer(string protocol)
     {
         var cluster = new Groups.GroupCluster(3) { Protocol = protocol };

@@ -1,0 +1,2 @@
+// These tests build and run the benchmarks, so only ./test --all runs them.
+[assembly: AssemblyTrait("Tier", "Slow")]
