@@ -592,6 +592,8 @@ enum Mutant
     FenceMarkStarved,
     FinishedByAnybody,
     GivenUpUnasked,
+    DecidedAfterFailedPrepare,
+    AbortedAfterUnknownDecision,
     LocksUncountedAfterRestart,
     DecisionNamesFirstOnly,
     DecisionEndsWithSession,

@@ -148,6 +148,9 @@ internal sealed record SimOutcome(
     /// <summary>Gets statistics on groups that are partitioned by key, or null if the run had none.</summary>
     public Keyed.KeyStats? Keys { get; init; }
 
+    /// <summary>Gets statistics on transactions across partitions, or null if the run had no groups.</summary>
+    public Served.CommitStats? Transactions { get; init; }
+
     /// <summary>Gets the drawn limits that were reached.</summary>
     public SmallLimits.LimitKinds Reached { get; init; }
 

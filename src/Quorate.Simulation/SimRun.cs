@@ -123,6 +123,7 @@ internal static class SimRun
         {
             Operations = world.Operations,
             Undecided = world.KeyedGroups?.Stats.Undecided ?? world.Data.Stats.Undecided,
+            Transactions = world.HasGroups ? world.Commits : null,
             Keys = world.KeyedGroups?.Stats,
             Reached = world.Limits?.Reached ?? default,
             Locks = world.IsTyped ? world.Stats : null,

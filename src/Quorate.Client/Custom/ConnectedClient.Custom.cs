@@ -1,3 +1,4 @@
+using Quorate.Client.Core;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -84,7 +85,7 @@ internal sealed partial class ConnectedClient
         var name = TransactionName.Parse(transactionId);
         var asking = DefaultGroup
             .PartitionOf(Name)
-            .WithTimeoutAsync("", token => Transactions.QueryOutcomeAsync(name, generation: 0, token), cancellationToken);
+            .WithTimeoutAsync("", token => Transactions.QueryOutcomeAsync(name, token), cancellationToken);
         return await asking.ConfigureAwait(false) switch
         {
             true => TransactionOutcome.Happened,

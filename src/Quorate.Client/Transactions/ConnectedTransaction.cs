@@ -1,3 +1,4 @@
+using Quorate.Client.Core;
 using Quorate.Wire;
 
 namespace Quorate.Client;

@@ -1,3 +1,4 @@
+using Quorate.Client.Core;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -33,7 +34,7 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     private int _ticketAttempts;
     private bool _cannotReserve;
 
-    public PrepareOrder Order => _order ??= new PrepareOrder(ClientClock.Micros);
+    public PrepareOrder Order => _order ??= new PrepareOrder();
 
     public int Conflicts { get; private set; }
 

@@ -1,10 +1,11 @@
+using Quorate.Client.Core;
 using Quorate.Wire;
 using static Quorate.Client.CrossPartitionTransactions;
 
 namespace Quorate.Client;
 
 /// <summary>
-/// Sends the outcomes of transactions to their partitions, and then lets the root forget them (transactions.md §2). No caller waits for
+/// Waits until the partitions have finished transactions, and then lets the root forget them (transactions.md §2). No caller waits for
 /// this, and the members complete whatever fails here.
 /// </summary>
 internal sealed class TransactionFinisher(ConnectedClient client)
@@ -24,9 +25,8 @@ internal sealed class TransactionFinisher(ConnectedClient client)
     private readonly TaskCompletionSource _draining = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isCollecting;
 
-    /// <summary>Sends the outcome to the partitions. The caller's next requests there are ordered after it.</summary>
-    public void FinishAll(TransactionShare[] shares, TransactionId id, bool commits) =>
-        Observe(TrackAsync(FinishAndSettleAsync(shares, id, commits)));
+    /// <summary>Takes over an attempt whose last round has been sent.</summary>
+    public void Track(CommitAttempt attempt, Task lastRound) => Observe(TrackAsync(FinishAndSettleAsync(attempt, lastRound)));
 
     /// <summary>
     /// Waits briefly for the work that is under way. Without this, a client that is disposed right after a commit would leave its rows
@@ -40,17 +40,6 @@ internal sealed class TransactionFinisher(ConnectedClient client)
             all = Task.WhenAll(_running);
         Observe(all);
         await all.WaitAsync(s_drain).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private static async Task<bool> FinishAsync(TransactionShare share, TransactionId id, bool commits)
-    {
-        var call = share.Begin();
-        call.Timeout = null;
-        id.Write(call.Arguments);
-        call.Arguments.Bool(commits);
-        bool isDone = await call.Start((DataOperation)TransactionOperation.Finish, "finish", default).ConfigureAwait(false);
-        call.Recycle();
-        return isDone;
     }
 
     private async Task TrackAsync(Task work)
@@ -68,14 +57,14 @@ internal sealed class TransactionFinisher(ConnectedClient client)
         }
     }
 
-    private async Task FinishAndSettleAsync(TransactionShare[] shares, TransactionId id, bool commits)
+    private async Task FinishAndSettleAsync(CommitAttempt attempt, Task lastRound)
     {
-        bool[] finished = await Task.WhenAll(Array.ConvertAll(shares, share => FinishAsync(share, id, commits))).ConfigureAwait(false);
-        if (!commits || finished.Contains(false))
-            return; // an abort leaves nothing in the root, and the members settle what they must finish
+        await lastRound.ConfigureAwait(false);
+        if (!attempt.MaySettle)
+            return;
         lock (_gate)
         {
-            _finished.Add(id);
+            _finished.Add(attempt.Name.Id);
             if (_isCollecting)
                 return;
             _isCollecting = true;

@@ -7,294 +7,162 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Groups;
 
 /// <summary>
-/// A machine that transfers money between accounts in three partitions, including the root (transactions.md). It reads all accounts,
-/// prepares, has the root decide, and finishes. At any step it may pause, lose a session or abandon the transaction.
+/// A machine that transfers money between accounts in three partitions, including the root (transactions.md). It reads all accounts, and
+/// commits with the client's coordinator. In any round it may pause, lose a session or abandon the transaction.
 /// </summary>
-internal sealed class BankUser : ClientTurns, IEventLog
+internal sealed class BankUser
 {
-    private const int TimeoutMillis = 3_000;
-
     private readonly ServedWorld _world;
     private readonly Bank _bank;
-    private readonly ClientSessions _sessions;
-    private readonly ClientCore[] _cores;
+    private readonly ScriptedCaller _caller;
+    private readonly List<int> _partitions;
     private readonly (long Value, long Count, long Version)[] _seen;
     private readonly string _name;
     private Prng _random;
-    private TransactionId _id;
-    private long _session,
-        _decider,
-        _number,
-        _nextAt;
-    private int _open;
-    private bool _isBusy,
-        _hasFailed;
+    private ScriptedTransaction? _transaction;
+    private int _attempts;
 
     public BankUser(ServedWorld world, Bank bank, SimClock clock, int number, IReadOnlyList<int> partitions, ulong seed)
-        : base(world.Fabric, clock)
     {
         (_world, _bank, _name, _random) = (world, bank, "bank" + number, new Prng(seed));
-        _sessions = new ClientSessions(this, _name, world.SharesConnections, this);
-        _cores = [.. partitions.Select(p => _sessions.Open(p, world.ClientAddresses, TimeoutMillis, _random.Next()))];
+        _caller = new(world.Fabric, world.ClientAddresses, clock, _name, _random.Next()) { SharesConnections = world.SharesConnections };
+        _partitions = [.. partitions];
+        _partitions.ForEach(partition => _caller.CoreOf(partition));
         _seen = new (long, long, long)[partitions.Count];
-        WakeSoon();
+        _caller.Run(Act());
     }
 
     /// <summary>Whether the user starts no new transfers.</summary>
     public bool IsStopped { get; set; }
 
-    public bool IsIdle => !_isBusy;
+    public bool IsIdle => _caller.IsDone;
 
-    public void Leave()
+    public void Leave() => _caller.Close();
+
+    private IEnumerable<Step> Act()
     {
-        _sessions.Close();
-        WakeSoon();
-    }
-
-    public void Log(LogEvent kind, int level, string text)
-    {
-        if (_world.Trace.Verbose)
-            _world.Trace.Line(_world.Schedule.NowMicros, _name, text);
-    }
-
-    private void Act(Instant now)
-    {
-        if (_isBusy || now.Micros < _nextAt || IsStopped)
-            return;
-        _isBusy = true;
-        if (_bank.IsAsked && _bank.Begun.Count > 0 && _random.Chance(0.3))
-            AskAbout(_bank.Begun[(int)_random.Below(_bank.Begun.Count)]);
-        else if (_session != 0 && _session == Root.SessionId)
-            Read(0);
-        else
-            Do(
-                0,
-                TransactionOperation.Begin,
-                static _ => { },
-                (Outcome outcome, AnswerCode _, ref ByteReader rest) =>
-                {
-                    if (outcome == Outcome.Answered)
-                        (_session, _decider) = (Root.SessionId, rest.Int64());
-                    End();
-                }
-            );
-    }
-
-    private ClientCore Root => _cores[0];
-
-    private void End()
-    {
-        _isBusy = false;
-        _nextAt = Now.Micros + _random.Between(2_000, 60_000);
-    }
-
-    /// <summary>Reads an account. All accounts change together, so the read must show every transfer seen before it began.</summary>
-    private void Read(int account)
-    {
-        long known = _bank.Known;
-        _cores[account]
-            .Queries.Submit(
-                new CallbackQuery(
-                    PrimitiveKind.Map,
-                    Bank.Name,
-                    (byte)DataOperation.Get,
-                    w =>
-                    {
-                        default(FenceMark).Write(w);
-                        w.Sized([]);
-                    },
-                    (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
-                    {
-                        if (outcome != Outcome.Answered)
-                        {
-                            End();
-                            return;
-                        }
-                        long version = code == AnswerCode.Done ? rest.Int64() : 0;
-                        var r = new ByteReader(code == AnswerCode.Done ? rest.Sized() : default);
-                        _seen[account] = version == 0 ? (Bank.Each, 0, 0) : (r.Int64(), r.Int64(), version);
-                        _bank.Saw(_name, account, _seen[account].Count, known);
-                        if (account + 1 < _cores.Length)
-                            Read(account + 1);
-                        else
-                            Prepare();
-                    }
-                )
-                {
-                    WaitsIndefinitely = true,
-                }
-            );
-    }
-
-    private void Prepare()
-    {
-        _id = new TransactionId(_decider, ++_number);
-        if (_bank.IsAsked)
-            _bank.Begun.Add(_id);
-        _open = _cores.Length - 1;
-        _hasFailed = false;
-        for (int i = 1; i < _cores.Length; i++)
-            Prepare(i);
-        MayFail();
-    }
-
-    private void Prepare(int account) =>
-        Do(
-            account,
-            TransactionOperation.Prepare,
-            w =>
-            {
-                _id.Write(w);
-                w.Bool(false);
-                WriteParts(w, account);
-            },
-            (Outcome outcome, AnswerCode code, ref ByteReader _) =>
-            {
-                _hasFailed |= outcome != Outcome.Answered || code != AnswerCode.Done;
-                if (--_open > 0)
-                    return;
-                if (MayFail())
-                    End(); // abandons the transaction
-                else if (_hasFailed)
-                    Finish(false);
-                else
-                    Decide();
-            }
-        );
-
-    private void Decide()
-    {
-        _bank.Asked();
-        Do(
-            0,
-            TransactionOperation.Decide,
-            w =>
-            {
-                _id.Write(w);
-                w.Bool(_bank.IsAsked);
-                w.Int32(_cores.Length - 1);
-                for (int i = 1; i < _cores.Length; i++)
-                    w.Int32(_bank.Partitions[i]);
-                WriteParts(w, 0);
-            },
-            (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
-            {
-                if (outcome == Outcome.Answered && code == AnswerCode.No && rest.Int32() < 0)
-                    _session = 0; // its decider may be retired
-                if (outcome == Outcome.Answered)
-                    Decided(code == AnswerCode.Done);
-                else if (outcome == Outcome.Never)
-                    Decided(false);
-                else
-                    Ask();
-            }
-        );
-        MayFail();
-    }
-
-    /// <summary>Queries the outcome after the session was lost, when the transaction can no longer be decided.</summary>
-    private void Ask() => Do(0, TransactionOperation.Ask, Query(_id), (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
+        while (!IsStopped)
         {
-            if (outcome != Outcome.Answered)
-                Ask();
-            else if (IsForgotten(code, ref rest))
-                End(); // the bank goes on counting it as unknown
-            else
-                Decided(code == AnswerCode.Done);
-        });
-
-    /// <summary>Asks with the lowest version, so the root answers "forgotten" for a missing outcome once it has dropped any.</summary>
-    private static Action<ByteWriter> Query(TransactionId id) =>
-        w =>
-        {
-            id.Write(w);
-            w.Int64(0);
-        };
-
-    private static bool IsForgotten(AnswerCode code, ref ByteReader rest) => code == AnswerCode.No && rest.Bool();
-
-    /// <summary>Queries the outcome of any user's transaction, which aborts it if it is still undecided.</summary>
-    private void AskAbout(TransactionId id) =>
-        Do(0, TransactionOperation.Ask, Query(id), (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
-        {
-            if (outcome == Outcome.Answered && !IsForgotten(code, ref rest))
-                _bank.Heard(_name, id, code == AnswerCode.Done);
-            End();
-        });
-
-    private void Decided(bool happens)
-    {
-        if (_bank.IsAsked)
-            _bank.Heard(_name, _id, happens);
-        _bank.Told(_seen, happens);
-        if (MayFail())
-            End();
-        else
-            Finish(happens);
-    }
-
-    private void Finish(bool happens)
-    {
-        _open = _cores.Length - 1;
-        bool areAll = true;
-        for (int i = 1; i < _cores.Length; i++)
-            Do(
-                i,
-                TransactionOperation.Finish,
-                w =>
-                {
-                    _id.Write(w);
-                    w.Bool(happens);
-                },
-                (Outcome outcome, AnswerCode code, ref ByteReader _) =>
-                {
-                    areAll &= outcome == Outcome.Answered && code == AnswerCode.Done;
-                    if (--_open > 0)
-                        return;
-                    if (happens && areAll && !MayFail())
-                        Settle();
-                    else
-                        End();
-                }
-            );
-    }
-
-    private void Settle() =>
-        Do(
-            0,
-            TransactionOperation.Settle,
-            w =>
-            {
-                w.Int32(1);
-                _id.Write(w);
-            },
-            (Outcome _, AnswerCode _, ref ByteReader _) => End()
-        );
-
-    /// <summary>Sometimes injects a fault. Returns true if the user abandons the transaction, which the members must then finish.</summary>
-    private bool MayFail()
-    {
-        if (!_world.Loaded || !_random.Chance(0.04))
-            return false;
-        switch (_random.Below(4))
-        {
-            case 0:
-                PausedUntil = _world.Schedule.NowMicros + _random.Between(100_000, 2 * TimeoutMillis * 1_000);
-                return false;
-            case 1:
-                _cores[(int)_random.Below(_cores.Length)].LoseSession("a fault of this world");
-                return false;
-            default:
-                return _open == 0;
+            bool asks = _bank.Begun.Count > 0 && _random.Chance(0.3);
+            foreach (var step in asks ? AskAbout(_bank.Begun[(int)_random.Below(_bank.Begun.Count)]) : Transfer())
+                yield return step;
+            yield return _caller.Pause(_random.Between(2_000, 60_000));
         }
     }
+
+    /// <summary>Queries the outcome of any user's transaction, which aborts it if it is still undecided.</summary>
+    private IEnumerable<Step> AskAbout(TransactionId id)
+    {
+        var asked = _caller.Do(0, TransactionOperation.Ask, w =>
+        {
+            id.Write(w);
+            w.Int64(0); // the lowest version, so the root answers "forgotten" for a missing outcome once it has dropped any
+        });
+        yield return asked.IsOver;
+        if (ScriptedCommit.ReplyOf(asked).Outcome is { } commits)
+            _bank.Heard(_name, id, commits);
+    }
+
+    private IEnumerable<Step> Transfer()
+    {
+        TransactionName? name = null;
+        if (_bank.IsAsked)
+        {
+            var begun = _caller.Do(0, TransactionOperation.Begin, static _ => { });
+            yield return begun.IsOver;
+            if (ScriptedCommit.ReplyOf(begun) is not { Kind: CommitReplyKind.Done } reply)
+                yield break;
+            name = _caller.Decider.Register(reply);
+            _bank.Begun.Add(name.Value.Id);
+        }
+        for (int account = 0; account < _seen.Length; account++)
+        {
+            long known = _bank.Known;
+            var read = _caller.Read(_partitions[account], Bank.Name, DataOperation.Get, static w => w.Sized([]));
+            yield return read.IsOver;
+            if (read.Code is null)
+                yield break;
+            OnRead(account, read, known);
+        }
+        foreach (var step in Commit(name))
+            yield return step;
+    }
+
+    /// <summary>Records an account. All accounts change together, so the read must show every transfer seen before it began.</summary>
+    private void OnRead(int account, CallResult read, long known)
+    {
+        if (read.Code is not (AnswerCode.Done or AnswerCode.No))
+            throw new BreachException("AnswersFit", $"a read of an account is answered {read}");
+        var rest = new ByteReader(read.Rest);
+        long version = read.IsDone ? rest.Int64() : 0;
+        var r = new ByteReader(read.IsDone ? rest.Sized() : default);
+        _seen[account] = version == 0 ? (Bank.Each, 0, 0) : (r.Int64(), r.Int64(), version);
+        _bank.Saw(_name, account, _seen[account].Count, known);
+    }
+
+    private IEnumerable<Step> Commit(TransactionName? name)
+    {
+        if (_transaction is null or { IsExhausted: true })
+            _transaction = new(_caller, _world.Commits) { IsLarge = _random.Chance(0.3) };
+        _attempts++;
+        var commit = _transaction.Attempt(_partitions, (w, partition) => WriteParts(w, _partitions.IndexOf(partition)), name);
+        while (commit.Phase != CommitPhase.Ended)
+        {
+            var phase = commit.Phase;
+            if (phase == CommitPhase.Deciding)
+                _bank.Asked();
+            foreach (var step in RunRound(commit))
+                yield return step;
+            if (phase is CommitPhase.Deciding or CommitPhase.Asking && commit.Result is not (null or CommitResult.Unknown))
+                OnDecided(name, commit.Result == CommitResult.Committed);
+            if (Fails(0.02))
+                yield break; // the members must finish the transaction
+        }
+        foreach (var step in commit.Complete())
+            yield return step;
+    }
+
+    private void OnDecided(TransactionName? name, bool commits)
+    {
+        if (name is { } known)
+            _bank.Heard(_name, known.Id, commits);
+        _bank.Told(_seen, commits);
+        if (commits)
+            _transaction = null;
+    }
+
+    /// <summary>Runs a round, sometimes with a fault. Decisions get the most, because only they can leave the outcome unknown.</summary>
+    private IEnumerable<Step> RunRound(ScriptedCommit commit)
+    {
+        bool decides = commit.Phase == CommitPhase.Deciding;
+        if (decides && _transaction is { IsLarge: true } && Fails(0.15))
+            return commit.Wait(_caller.Pause(_random.Between(400_000, 1_600_000))).Concat(commit.RunRound()); // a slow upload
+        if (decides && Fails(0.25))
+            return ScriptedCaller.Together(commit.RunRound(), LoseSession(commit, 0));
+        if (Fails(0.02))
+            return ScriptedCaller.Together(commit.RunRound(), LoseSession(commit, _partitions[(int)_random.Below(_partitions.Count)]));
+        if (Fails(0.015))
+            _caller.PausedUntil = _world.Schedule.NowMicros + _random.Between(100_000, 2 * _caller.SessionMillis * 1_000);
+        return commit.RunRound();
+    }
+
+    /// <summary>Loses a session while the requests of a round are probably under way.</summary>
+    private IEnumerable<Step> LoseSession(ScriptedCommit commit, int partition)
+    {
+        yield return _caller.Pause(_random.Between(1, 1_000));
+        _caller.CoreOf(partition).LoseSession("a simulated fault");
+        if (_random.Chance(0.8))
+            commit.LoseAnswers(partition); // otherwise the core retrieves them before it ends the session
+    }
+
+    private bool Fails(double probability) => _world.Loaded && _random.Chance(probability);
 
     private void WriteParts(ByteWriter into, int account)
     {
         var (value, count, version) = _seen[account];
         var row = new ByteWriter();
-        int from = (int)(_id.Number % _cores.Length),
-            to = (from + 1) % _cores.Length;
+        int from = _attempts % _seen.Length,
+            to = (from + 1) % _seen.Length;
         row.Int64(
             value
                 + (
@@ -319,22 +187,4 @@ internal sealed class BankUser : ClientTurns, IEventLog
 
     private static void WritePart(ByteWriter into, in DataChange change) =>
         TransferUser.WritePart(into, PrimitiveKind.Map, Bank.Name, change);
-
-    private void Do(int account, TransactionOperation operation, Action<ByteWriter> arguments, CommandCallback callback) =>
-        _cores[account]
-            .Commands.Submit(
-                new CallbackCommand(PrimitiveKind.Transaction, TransactionLog.Key.ToArray(), (byte)operation, arguments, callback)
-                {
-                    WaitsIndefinitely = true,
-                }
-            );
-
-    protected override void Begin(Instant now) => _sessions.BeginTurn(now);
-
-    protected override long Poll(Instant now)
-    {
-        Act(now);
-        long wake = _isBusy || IsStopped ? Instant.Never : _nextAt;
-        return Math.Min(wake, _sessions.Poll(now));
-    }
 }

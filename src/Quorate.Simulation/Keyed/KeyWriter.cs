@@ -1,3 +1,4 @@
+using Quorate.Client.Core;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Served;
 using Quorate.Wire;
@@ -92,78 +93,37 @@ internal sealed class KeyWriter(ServedWorld world, KeyedGroups groups, KeyRouter
     private IEnumerable<Step> Transact(IEnumerable<int> rows)
     {
         var writes = _history.BeginWrites(client, rows);
-        var parts = writes.GroupBy(write => router.PartitionOf((int)write.Key), ChangeOf).ToList();
+        var parts = writes.ToLookup(write => router.PartitionOf((int)write.Key), ChangeOf);
         if (parts.Count > 1)
         {
             foreach (var step in CommitInTwoPhases(writes, parts))
                 yield return step;
             yield break;
         }
-        var result = _caller.Do(parts[0].Key, TransactionOperation.Run, w => MapChange.WriteParts(w, KeyedRows.Name, [.. parts[0]]));
+        var only = parts.Single();
+        var result = _caller.Do(only.Key, TransactionOperation.Run, w => MapChange.WriteParts(w, KeyedRows.Name, [.. only]));
         yield return result.IsOver;
         Record(writes, result);
     }
 
-    private IEnumerable<Step> CommitInTwoPhases(Operation[] writes, List<IGrouping<int, MapChange>> parts)
+    private IEnumerable<Step> CommitInTwoPhases(Operation[] writes, ILookup<int, MapChange> parts)
     {
-        var begun = _caller.Do(0, TransactionOperation.Begin, static _ => { });
-        yield return begun.IsOver;
-        if (!begun.IsDone)
-            yield break;
-        var id = new TransactionId(new ByteReader(begun.Rest).Int64(), world.NextValue());
-        var prepared = parts.ConvertAll(part => _caller.Do(part.Key, TransactionOperation.Prepare, w =>
-            {
-                id.Write(w);
-                w.Bool(false); // waits for locked rows
-                MapChange.WriteParts(w, KeyedRows.Name, [.. part]);
-            }));
-        yield return ScriptedCaller.All(prepared);
-        prepared.ForEach(ThrowIfUnexpected);
-        bool commits = prepared.TrueForAll(static result => result.IsDone);
-        if (commits)
+        var commit = new ScriptedTransaction(_caller, world.Commits).Attempt(parts.Select(static part => part.Key), (w, partition) =>
+            MapChange.WriteParts(w, KeyedRows.Name, [.. parts[partition]])
+        );
+        foreach (var step in commit.RunUntil(CommitPhase.Finishing))
+            yield return step;
+        if (commit.Result == CommitResult.Committed)
         {
-            var decision = Decide(id, parts.ConvertAll(static part => part.Key));
-            yield return decision.IsOver;
-            Record(writes, decision);
-            if (decision.Code is null)
-                yield break; // the members finish it
-            commits = decision.IsDone;
-        }
-        if (commits)
+            _history.Done(writes);
+            Acknowledged++;
             groups.Stats.Transactions++;
-        else
+        }
+        else if (commit.Result != CommitResult.Unknown)
             _history.Refused(writes);
-        foreach (var step in Finish(id, parts.ConvertAll(static part => part.Key), commits))
+        foreach (var step in commit.Complete())
             yield return step;
     }
-
-    private IEnumerable<Step> Finish(TransactionId id, List<int> partitions, bool commits)
-    {
-        var finished = partitions.ConvertAll(partition => _caller.Do(partition, TransactionOperation.Finish, w =>
-            {
-                id.Write(w);
-                w.Bool(commits);
-            }));
-        yield return ScriptedCaller.All(finished);
-        if (!commits || !finished.TrueForAll(static result => result.IsDone))
-            yield break;
-        yield return _caller
-            .Do(0, TransactionOperation.Settle, w =>
-            {
-                w.Int32(1);
-                id.Write(w);
-            })
-            .IsOver;
-    }
-
-    private CallResult Decide(TransactionId id, List<int> partitions) => _caller.Do(0, TransactionOperation.Decide, w =>
-        {
-            id.Write(w);
-            w.Bool(false); // keeps the outcome
-            w.Int32(partitions.Count);
-            partitions.ForEach(w.Int32);
-            MapChange.WriteParts(w, KeyedRows.Name, []);
-        });
 
     private void Record(Operation[] writes, CallResult result)
     {

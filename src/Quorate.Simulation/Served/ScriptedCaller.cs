@@ -22,6 +22,12 @@ internal sealed class CallResult
     /// <summary>Gets the number that the command had in its session.</summary>
     public long Number { get; private set; }
 
+    /// <summary>Gets the partition's version at the answer to a command.</summary>
+    public long Version { get; private set; }
+
+    /// <summary>Gets a value indicating whether a command has ended without an answer, and may have taken effect.</summary>
+    public bool IsLost { get; private set; }
+
     /// <summary>Gets the message of a refusal, or an empty string.</summary>
     public string Reason => Code is AnswerCode.NoRoom or AnswerCode.Invalid ? new ByteReader(Rest).Text() : "";
 
@@ -29,10 +35,10 @@ internal sealed class CallResult
 
     public bool IsOver() => _hasEnded;
 
-    public void End(AnswerCode? code, ReadOnlySpan<byte> rest = default, long number = 0)
+    public void End(AnswerCode? code, ReadOnlySpan<byte> rest = default, long number = 0, long version = 0, bool isLost = false)
     {
         if (!_hasEnded)
-            (_hasEnded, Code, Rest, Number) = (true, code, rest.ToArray(), number);
+            (_hasEnded, Code, Rest, Number, Version, IsLost) = (true, code, rest.ToArray(), number, version, isLost);
     }
 
     public override string ToString() => Code is null ? "unknown" : $"{Code} {Reason}".TrimEnd();
@@ -53,6 +59,8 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
     public int SessionMillis { get; init; } = 3_000;
 
     public bool SharesConnections { get; init; }
+
+    public Decider Decider { get; } = new();
 
     /// <summary>Gets the source of the addresses for a partition, or <see langword="null"/> if all partitions use the same.</summary>
     public Func<int, IReadOnlyList<string>>? ServersOf { get; init; }
@@ -186,11 +194,12 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
 
         internal override void Write(ByteWriter into) => arguments(into);
 
-        internal override void OnAnswer(AnswerCode code, ref ByteReader rest) => result.End(code, rest.Bytes(rest.Remaining), Number);
+        internal override void OnAnswer(AnswerCode code, ref ByteReader rest) =>
+            result.End(code, rest.Bytes(rest.Remaining), Number, Version);
 
         protected internal override void OnUnavailable(string reason) => result.End(null);
 
-        protected internal override void OnOutcomeUnknown(string reason) => result.End(null);
+        protected internal override void OnOutcomeUnknown(string reason) => result.End(null, isLost: true);
     }
 
     private sealed class ScriptedRead(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, CallResult result)

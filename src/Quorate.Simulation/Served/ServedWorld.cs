@@ -104,6 +104,8 @@ internal sealed class ServedWorld : IMemberWorld
     /// <summary>Whether the members track presence and relay messages.</summary>
     public bool WatchesPeers => _falsePresence is not null;
 
+    public CommitStats Commits { get; } = new();
+
     public MessageChecker Messages { get; } = new();
 
     /// <summary>Gets the groups that are partitioned by key, or <see langword="null"/> in other kinds of simulation.</summary>

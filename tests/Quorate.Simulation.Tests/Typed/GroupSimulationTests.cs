@@ -1,3 +1,4 @@
+using Quorate.Simulation.Served;
 using Quorate.Simulation.Typed;
 using Xunit.Abstractions;
 
@@ -23,16 +24,23 @@ public class GroupSimulationTests(ITestOutputHelper output)
             seeds = 500;
         var seen = new LockStats();
         var data = new DataStats();
+        List<CommitStats> commits = [];
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
             var outcome = SeededRun.AssertPasses(seed, s_options with { Protocol = protocol });
             seen.Add(outcome.Locks!);
             data.Add(outcome.Data!);
+            commits.Add(outcome.Transactions!);
         }
         output.WriteLine($"{protocol}, {seeds} seeds: {seen}, {data}");
         Assert.True(
             seen.Grants > 8 * seeds && seen.Losses > 0 && data.Writes > 20 * seeds,
             $"the seeds exercise too little: {seen}, {data}"
         );
+        if (!Amounts.Full)
+            return; // two seeds may miss the rare paths of a commit, which CoordinatorTests always takes
+        Assert.Contains(commits, static stats => stats.Renewals > 0);
+        Assert.Contains(commits, static stats => stats.RecoveredOutcomes > 0);
+        Assert.Contains(commits, static stats => stats.WaitingPrepares > 0);
     }
 }

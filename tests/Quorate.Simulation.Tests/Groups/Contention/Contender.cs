@@ -1,3 +1,4 @@
+using Quorate.Client.Core;
 using Quorate.Simulation.Served;
 using Quorate.Wire;
 
@@ -5,17 +6,15 @@ namespace Quorate.Simulation.Tests.Groups;
 
 /// <summary>
 /// Simulates a client that repeatedly reads all accounts, moves money between two of them and commits. After a conflict it reserves the
-/// rows as the .NET client does (transactions.md §6), whose asynchronous code cannot be simulated.
+/// rows as the .NET client does (transactions.md §6), whose code for that is asynchronous. It commits with the real coordinator.
 /// </summary>
 internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long thinkMicros, ulong seed)
 {
     private const int AttemptsPerTicket = 3;
     private readonly Account[] _seen = new Account[ledger.Accounts];
     private Prng _prng = new(seed);
-    private long _ticket,
-        _decider,
-        _deciderSession,
-        _lastNumber;
+    private ScriptedTransaction? _transaction;
+    private long _ticket;
 
     public ScriptedCaller Caller => caller;
 
@@ -51,6 +50,7 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
                 _ticket = 0;
                 break;
             }
+            _transaction = null;
             Release();
         }
     }
@@ -104,60 +104,28 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
     {
         var result = caller.Do(partition, TransactionOperation.Run, w => WriteParts(w, changes[partition]));
         yield return result.IsOver;
-        Record(result);
+        if (result.Code == AnswerCode.Invalid)
+            throw new BreachException("AnswersFit", $"a commit was rejected with {result}");
+        Record(result.IsDone, result.Code is null);
     }
 
     private IEnumerable<Step> RunSpread(ILookup<int, MapChange> changes)
     {
-        if (_decider == 0 || _deciderSession != caller.CoreOf(0).SessionId)
-        {
-            var begun = caller.Do(0, TransactionOperation.Begin, static _ => { });
-            yield return begun.IsOver;
-            if (!begun.IsDone)
-                yield break;
-            (_decider, _deciderSession) = (new ByteReader(begun.Rest).Int64(), caller.CoreOf(0).SessionId);
-        }
-        var id = new TransactionId(_decider, ++_lastNumber);
-        var others = ledger.Partitions.Where(static partition => partition != 0).ToList();
-        var prepared = others.ConvertAll(partition => caller.Do(partition, TransactionOperation.Prepare, w =>
-            {
-                id.Write(w);
-                w.Bool(false);
-                WriteParts(w, changes[partition]);
-            }));
-        yield return ScriptedCaller.All(prepared);
-        var decision = prepared.TrueForAll(static result => result.IsDone) ? Decide(id, others, changes[0]) : null;
-        if (decision is not null)
-        {
-            yield return decision.IsOver;
-            Record(decision);
-            if (decision.Code is null)
-                yield break; // the members finish the transaction
-        }
-        yield return ScriptedCaller.All(others.ConvertAll(partition => caller.Do(partition, TransactionOperation.Finish, w =>
-                {
-                    id.Write(w);
-                    w.Bool(decision is { IsDone: true });
-                })));
+        if (_transaction is null or { IsExhausted: true })
+            _transaction = new(caller, new CommitStats());
+        var commit = _transaction.Attempt(ledger.Partitions, (w, partition) => WriteParts(w, changes[partition]));
+        foreach (var step in commit.RunUntil(CommitPhase.Finishing))
+            yield return step;
+        Record(commit.Result == CommitResult.Committed, commit.Result == CommitResult.Unknown);
+        foreach (var step in commit.Complete())
+            yield return step;
     }
 
-    private CallResult Decide(TransactionId id, List<int> partitions, IEnumerable<MapChange> changes) =>
-        caller.Do(0, TransactionOperation.Decide, w =>
-        {
-            id.Write(w);
-            w.Bool(false);
-            w.Int32(partitions.Count);
-            partitions.ForEach(w.Int32);
-            WriteParts(w, changes);
-        });
-
-    private void Record(CallResult commit)
+    private void Record(bool isCommitted, bool isUnknown)
     {
-        if (commit.Code == AnswerCode.Invalid)
-            throw new BreachException("AnswersFit", $"a commit was rejected with {commit}");
-        if (commit.Code is null)
+        if (isUnknown)
             ledger.RecordUnknown();
-        if (!commit.IsDone)
+        if (!isCommitted)
             return;
         ledger.RecordCommit(_seen);
         Commits++;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Quorate.Wire;
 
-namespace Quorate.Client;
+namespace Quorate.Client.Core;
 
 /// <summary>The id of a transaction that the root decides, in the form that applications store.</summary>
 /// <param name="Id">The id that the members use.</param>
