@@ -21,6 +21,7 @@ internal sealed class LeaderSessions(
 
     private int _nextStream;
     private long _nextOwn;
+    private long _expiryDueAt = Instant.Never; // while requests are held back
     private long _nextHeartbeat;
     private long _coreWokeAt; // the turn in which the core sends its heartbeats
 
@@ -198,26 +199,47 @@ internal sealed class LeaderSessions(
         Rules.Reached(Rule.NumbersTaken);
         if (!expiry.EndSessionsAfterLoss(ref budget))
             return;
-        bool more = ProposeOwn(ref budget) | ProposeStreams(ref budget);
+        if (context.NowMicros >= _expiryDueAt && proposals.Fits(budget))
+            ProposeOverdueExpiry(ref budget);
+        bool more = ProposeStreams(ref budget);
+        _expiryDueAt =
+            more && HasSmallWindows ? Math.Min(_expiryDueAt, context.NowMicros + context.Options.HeartbeatMicros) : Instant.Never;
         if (!more)
             expiry.Propose(ref budget); // queued attaches go before any expiry
     }
 
-    /// <summary>Proposes the other members' requests. In a large cluster they take turns, so that high ids do not starve.</summary>
+    /// <summary>Gives expiry a turn, because large writes can use up the budget of small windows for as long as they continue.</summary>
+    private void ProposeOverdueExpiry(ref long budget)
+    {
+        _expiryDueAt = Instant.Never;
+        foreach (var stream in streams.Known)
+            if (stream is not null && stream.Queue.HasAttach())
+                return;
+        if (!window.HasAttach())
+            expiry.Propose(ref budget);
+    }
+
+    /// <summary>
+    /// Proposes the requests of all members. The leader's own have position 0, which is no member's id. With small windows the positions
+    /// take turns, so that none starves.
+    /// </summary>
     private bool ProposeStreams(ref long budget)
     {
         var known = streams.Known;
+        int count = Math.Max(1, known.Length);
         bool more = false;
-        for (int i = 0, first = HasSmallWindows ? _nextStream : 0; i < known.Length && !prepare.IsEnding; i++)
+        for (int i = 0, first = HasSmallWindows ? _nextStream : 0; i < count && !prepare.IsEnding; i++)
         {
-            if (known[(first + i) % known.Length] is not { Queue.Count: > 0 } stream)
-                continue;
+            int position = (first + i) % count;
             long before = budget;
-            more |= ProposeQueued(stream, ref budget);
+            if (position == 0)
+                more |= ProposeOwn(ref budget);
+            else if (known[position] is { Queue.Count: > 0 } stream)
+                more |= ProposeQueued(stream, ref budget);
             if (budget < before)
-                _nextStream = stream.Member.Value + 1;
+                _nextStream = position + 1;
         }
-        return more;
+        return more || prepare.IsEnding;
     }
 
     /// <summary>Proposes the leader's own requests straight from its window. Returns true if it had to stop early.</summary>

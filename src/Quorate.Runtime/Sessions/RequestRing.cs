@@ -47,6 +47,14 @@ internal class RequestRing
 
     public ReadOnlySpan<byte> BytesOf(in RequestSlot slot) => _bytes.AsSpan(slot.Offset, slot.Length);
 
+    public bool HasAttach()
+    {
+        for (long n = FirstNumber; n < NextNumber; n++)
+            if (this[n].Kind == CommandKind.Attach)
+                return true;
+        return false;
+    }
+
     public void SetFirstByte(in RequestSlot slot, byte value) => _bytes[slot.Offset] = value;
 
     /// <summary>Truncates a request to the specified length.</summary>
