@@ -16,12 +16,21 @@ internal enum StorageLevel : byte
 /// <summary>The options of a <see cref="MemberStore"/>.</summary>
 internal sealed record StorageOptions
 {
+    /// <summary>The segment size of a directory that an embedded member has created (storage.md §3.5). It must never change.</summary>
+    public const int SmallSegmentBytes = 18 * 1024 * 1024;
+
     public required string DataDirectory { get; init; }
     public required ReplicaId Self { get; init; }
     public StorageLevel Level { get; init; } = StorageLevel.Disk;
 
     /// <summary>Bytes of a segment; at least four times the largest entry's batch and an opening (storage.md §1.1).</summary>
     public int SegmentBytes { get; init; } = Limits.SegmentBytes;
+
+    /// <summary>
+    /// Gets the most spare segments that are kept for reuse. A snapshot frees more segments at once if they are small, and each one that is
+    /// deleted must be filled with zeros again.
+    /// </summary>
+    public int MaxSpares => SegmentBytes == SmallSegmentBytes ? 10 : 4;
 
     /// <summary>Gets the maximum size of a batch (§1.2).</summary>
     public int MaxBatchBytes => SegmentBytes / 4;

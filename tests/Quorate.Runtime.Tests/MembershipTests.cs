@@ -148,6 +148,15 @@ public class MembershipTests
     }
 
     [Fact]
+    public void Small_segments_allow_as_many_members_as_the_default_ones()
+    {
+        var small = new WindowCapacity(Limits.StreamWindowBytes, Limits.MaxEntryBytes, StorageOptions.SmallSegmentBytes, Shrinks: true);
+        Assert.Null(small.Validate(Limits.MaxMembers));
+        Assert.NotNull(small.Validate(Limits.MaxMembers + 1));
+        Assert.Equal([9], Enumerable.Range(1, Limits.MaxMembers).Where(small.OutgrowsOldReleases));
+    }
+
+    [Fact]
     public void Ten_listed_members_do_not_form_a_cluster()
     {
         var cluster = new MemberCluster(10);

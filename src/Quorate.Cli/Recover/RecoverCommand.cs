@@ -79,7 +79,7 @@ internal static class RecoverCommand
             {
                 return Run(request);
             }
-            catch (Exception no) when (no is StorageRefusal or DiskException)
+            catch (Exception no) when (no is StorageRefusal or DiskException or QuorateConfigurationException)
             {
                 throw new CommandException(no.Message.ReplaceLineEndings(" "));
             }
@@ -134,7 +134,7 @@ internal static class RecoverCommand
         using var disk = new FileDisk(() => wakeup.Set());
         foreach (string directory in request.Also.Prepend(request.Data))
             UnfinishedMarker.OfRestore(directory).ThrowIfSet();
-        var options = Survivor.Find(disk, request.Data, request.Level);
+        var options = SegmentSize.KeepStored(Survivor.Find(disk, request.Data, request.Level));
         using var held = MemberStore.Hold(disk, options);
         var marker = UnfinishedMarker.OfRecovery(request.Data);
         try

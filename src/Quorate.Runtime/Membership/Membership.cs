@@ -252,9 +252,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         if (members - 1 > store.Identity.MaxSeen)
             return $"this cluster may have at most {store.Identity.MaxSeen + 1} members, because the long addresses of its initial "
                 + "members leave no space for more in the identity file";
-
-        // A release without shrinking windows refuses to start from this size on.
-        return capacity.FitsFullWindows(members - 1) && !capacity.FitsFullWindows(members) ? Levels?.Validate(Since.LargeClusters) : null;
+        return capacity.OutgrowsOldReleases(members) ? Levels?.Validate(Since.LargeClusters) : null;
     }
 
     /// <summary>Returns the error for adding a member when this one has no peer address.</summary>

@@ -1,3 +1,5 @@
+using Quorate.Storage;
+
 namespace Quorate.Runtime.Membership;
 
 /// <summary>
@@ -23,6 +25,16 @@ internal readonly record struct WindowCapacity(int WindowBytes, int MaxEntryByte
     /// Determines whether this many members have full windows, as releases before <see cref="Since.LargeClusters"/> require.
     /// </summary>
     public bool FitsFullWindows(int members) => MinSegmentBytes(members) <= SegmentBytes;
+
+    /// <summary>
+    /// Determines whether this is the first number of members at which a release without shrinking windows refuses to start. Such a release
+    /// has segments of the default size where this one chooses small ones.
+    /// </summary>
+    public bool OutgrowsOldReleases(int members)
+    {
+        var old = SegmentBytes == StorageOptions.SmallSegmentBytes ? this with { SegmentBytes = Limits.SegmentBytes } : this;
+        return old.FitsFullWindows(members - 1) && !old.FitsFullWindows(members);
+    }
 
     /// <summary>Returns an error message if the settings do not allow this many members, or <see langword="null"/>.</summary>
     public string? Validate(int members) =>

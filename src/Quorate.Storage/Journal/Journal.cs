@@ -160,6 +160,7 @@ internal sealed class Journal
     /// <summary>Ends recovery by writing and syncing its opening, with blocking calls.</summary>
     internal void WriteOpening(RecoveryOpening opening)
     {
+        Ring.ReserveSpace();
         opening.Encode(_partitions);
         _writer.WriteOpening(opening);
         foreach (var p in _partitions)

@@ -6,7 +6,9 @@ internal sealed class Segment(ulong number, string path, IDiskFile file, int len
     public ulong Number { get; } = number;
     public string Path { get; } = path;
     public IDiskFile File { get; } = file;
-    public int Length { get; } = length;
+
+    /// <summary>Gets or sets its capacity, which can exceed the file's length until <see cref="SegmentRing.ReserveSpace"/>.</summary>
+    public int Length { get; set; } = length;
 
     /// <summary>Gets or sets the offset of the next batch.</summary>
     public int Used { get; set; }

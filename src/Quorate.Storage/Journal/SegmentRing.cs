@@ -7,7 +7,6 @@ namespace Quorate.Storage;
 internal sealed class SegmentRing(IDisk disk, StorageOptions options, IEventLog eventLog, string folder)
 {
     public const int MinSpares = 2;
-    public const int MaxSpares = 4;
     private const long RetryMicros = 1_000_000;
 
     private readonly List<Segment> _used = []; // oldest first; the last one is being written
@@ -77,6 +76,24 @@ internal sealed class SegmentRing(IDisk disk, StorageOptions options, IEventLog 
         long end = Math.Min(top.Segment.Length, top.Header.Offset + top.Header.Length);
         Mutants.Swap(Mutant.OpeningOverTheCut, ref end, top.Header.Offset, when: recovery.TopIsTorn);
         top.Segment.Used = (int)end;
+    }
+
+    /// <summary>
+    /// Extends the head and the spares with blocking calls if the segment size was raised, so that no write needs new space (§3.5).
+    /// </summary>
+    /// <exception cref="DiskException">The disk is full. All files then have their former lengths.</exception>
+    public void ReserveSpace()
+    {
+        for (int i = 0; i < _used.Count - 1; i++)
+            _used[i].Length = (int)Math.Min(_used[i].Length, _used[i].File.Length); // a short one is deleted when it is freed
+        for (int i = _spares.Count - 1; i >= 0 && _spares.Count > MinSpares; i--)
+        {
+            if (_spares[i].File.Length >= _spares[i].Length)
+                continue;
+            DeleteNow(_spares[i]);
+            _spares.RemoveAt(i);
+        }
+        Extend(_used.Count > 0 ? [Head, .. _spares] : [.. _spares]);
     }
 
     /// <summary>Returns the segment for the opening of recovery. If there is no spare, it creates one with blocking calls.</summary>
@@ -157,7 +174,7 @@ internal sealed class SegmentRing(IDisk disk, StorageOptions options, IEventLog 
             Rules.Reached(Rule.SegmentFreed);
             _used.RemoveAt(0);
             bool isReusable = freed.Length == options.SegmentBytes && options.Level != StorageLevel.Memory;
-            if (isReusable && _spares.Count < (ReserveShort ? MinSpares : MaxSpares))
+            if (isReusable && _spares.Count < (ReserveShort ? MinSpares : options.MaxSpares))
             {
                 freed.LastBatch = 0;
                 _spares.Insert(at, freed);
@@ -241,16 +258,39 @@ internal sealed class SegmentRing(IDisk disk, StorageOptions options, IEventLog 
                 at--;
             _used.Insert(at, segment);
         }
-        else if (segment.Length == options.SegmentBytes && _spares.Count < MaxSpares)
+        else if (segment.Length == options.SegmentBytes && _spares.Count < options.MaxSpares)
         {
             segment.LastBatch = 0;
             _spares.Add(segment);
         }
         else
+            DeleteNow(segment);
+    }
+
+    private static void Extend(Segment[] segments)
+    {
+        var lengths = new long[segments.Length];
+        for (int i = 0; i < segments.Length; i++)
         {
-            segment.File.Dispose();
-            disk.Delete(segment.Path);
+            try
+            {
+                lengths[i] = segments[i].File.Length;
+                if (lengths[i] < segments[i].Length)
+                    segments[i].File.Allocate(segments[i].Length);
+            }
+            catch (DiskException e) when (e.Failure == DiskFailure.Full)
+            {
+                for (int extended = 0; extended <= i; extended++)
+                    segments[extended].File.Truncate(lengths[extended]);
+                throw;
+            }
         }
+    }
+
+    private void DeleteNow(Segment segment)
+    {
+        segment.File.Dispose();
+        disk.Delete(segment.Path);
     }
 
     private CreateSegmentWork NextCreation() => new(folder, _nextNumber++, options.SegmentBytes, options.Level);

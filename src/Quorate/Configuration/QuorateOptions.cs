@@ -256,13 +256,18 @@ public sealed partial class QuorateOptions
     internal CompatibilityOptions Compatibility { get; } = new();
 
     /// <summary>Gets or sets the size of each log segment file, in bytes.</summary>
-    /// <remarks>A segment must be large enough for four log entries of the maximum size and a checkpoint record.</remarks>
-    /// <remarks>With <see cref="Join"/>, the default is half as large, so that an empty member takes less disk space.</remarks>
+    /// <remarks>
+    /// A segment must hold four log entries of the maximum size and a checkpoint record. The default is 64 MiB, or 32 MiB with
+    /// <see cref="Join"/>. Unless this property is set, a directory that an embedded member creates has segments of 18 MiB instead, if the
+    /// protocol and the request limit allow that.
+    /// </remarks>
     public int SegmentBytes
     {
         get => _segmentBytes ?? (Join.Length > 0 && EntryBytes <= Limits.MaxEntryBytes ? Limits.SegmentBytes / 2 : Limits.SegmentBytes);
         set => _segmentBytes = value;
     }
+
+    internal bool HasSegmentBytes => _segmentBytes is not null;
 
     /// <summary>Gets or sets how much the log must grow before the next snapshot is taken, in bytes.</summary>
     public long SnapshotDueBytes { get; set; } = Limits.SnapshotDueBytes;

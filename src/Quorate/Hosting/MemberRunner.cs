@@ -138,6 +138,9 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// <inheritdoc cref="InstanceTurn.Candidacy"/>
     public Runtime.Joining.Candidacy? Candidacy => _ended.Task.IsCompleted ? null : _instance?.Candidacy;
 
+    /// <summary>Gets the size of the journal's segments, which the start chooses from the settings and the directory.</summary>
+    public int SegmentBytes { get; private set; }
+
     public SocketNetwork Network => _network!;
     public FileDisk Disk => _disk!;
     public MemberTls? Tls { get; private set; }
@@ -194,8 +197,9 @@ internal sealed class MemberRunner : IAsyncDisposable
         Client.Preloading.LoadReferences(typeof(MemberRunner).Assembly);
         Tls = MemberTls.Open(Options, EventLog);
         OpenPortsAdvice = OpenPorts.Report(Options, peer, hasClientPort, EventLog);
+        SegmentBytes = _kind is QuorateMember member ? SegmentSize.Choose(Options, isEmbedded: !member.OwnsProcess) : Options.SegmentBytes;
         var directory = new NewDirectory(Options.Data, Options.Storage);
-        if (directory.Validate(Options.SegmentBytes) is { } small)
+        if (directory.Validate(SegmentBytes) is { } small)
             throw new QuorateConfigurationException(small);
         _began = BootClock.Micros();
         _log.Start(EventLog); // started early, so that a long recovery logs its progress
@@ -208,7 +212,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         {
             Release(directory);
             if (error is DiskException no)
-                throw new QuorateConfigurationException(directory.Describe(no, Options.SegmentBytes), error);
+                throw new QuorateConfigurationException(directory.Describe(no, SegmentBytes), error);
             if (error is StorageRefusal or NetworkException or RecordException)
                 throw new QuorateConfigurationException(error.Message.ReplaceLineEndings(" "), error);
             if (error is OutOfMemoryException)

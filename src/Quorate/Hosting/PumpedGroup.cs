@@ -94,7 +94,7 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource
         {
             DataDirectory = Path.GetFullPath(Options.Data),
             Self = self,
-            SegmentBytes = Options.SegmentBytes,
+            SegmentBytes = _runner.SegmentBytes,
             Level = Enum.Parse<StorageLevel>(Options.Storage, ignoreCase: true),
         };
         var options = new MemberOptions

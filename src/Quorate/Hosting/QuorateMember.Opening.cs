@@ -307,7 +307,7 @@ public sealed partial class QuorateMember : IRunnable
             {
                 DataDirectory = Path.GetFullPath(Options.Data),
                 Self = self,
-                SegmentBytes = Options.SegmentBytes,
+                SegmentBytes = _runner.SegmentBytes,
                 Level = Enum.Parse<StorageLevel>(Options.Storage, ignoreCase: true),
                 SnapshotDueBytes = Options.SnapshotDueBytes,
                 InitialRecentBytes = 6 * 1024 * 1024,

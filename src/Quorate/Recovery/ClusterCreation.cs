@@ -51,7 +51,7 @@ internal sealed class ClusterCreation(MemberRunner runner, RecoveryDirectory dir
     {
         using var survivors = new SurvivorSet(disk, runner.EventLog);
         Survivor Read(string data) =>
-            CheckDamage(survivors.LockAndRead(Survivor.Find(disk, data, StorageLevel.Disk) with { SegmentBytes = Options.SegmentBytes }));
+            CheckDamage(survivors.LockAndRead(Survivor.Find(disk, data, StorageLevel.Disk) with { SegmentBytes = runner.SegmentBytes }));
         var survivor = Read(directory.Data);
         foreach (var other in directory.ReceivedCopies.Select(Read))
         {
@@ -103,7 +103,7 @@ internal sealed class ClusterCreation(MemberRunner runner, RecoveryDirectory dir
             Data = directory.Staged,
             Members = $"1={runner.Join!.Settings.Address}",
             Protocol = Options.Protocol,
-            SegmentBytes = Options.SegmentBytes,
+            SegmentBytes = runner.SegmentBytes,
         };
         var restore = new ClusterRestore(settings)
         {

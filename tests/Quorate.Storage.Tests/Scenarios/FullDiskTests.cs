@@ -14,6 +14,56 @@ public class FullDiskTests
     }
 
     [Fact]
+    public void Segments_whose_size_was_raised_survive_a_full_disk()
+    {
+        var member = new TestMember(StorageLevel.Disk, simulated: true, segmentBytes: 72 * 1024);
+        member.Open();
+        member.Settle();
+        member.Options = member.Options with { SegmentBytes = 128 * 1024 };
+        member.KillAndOpen();
+        member.Settle();
+        member.Sim!.Capacity = member.Sim.UsedBytes;
+        AssertFillsUpAndRecovers(member, () => member.Sim.Capacity = long.MaxValue);
+    }
+
+    [Fact]
+    public void A_segment_size_that_the_disk_cannot_hold_is_refused_and_can_be_undone()
+    {
+        var member = new TestMember(StorageLevel.Disk, simulated: true);
+        member.Open();
+        member.Append(1, 1, "kept");
+        member.Settle();
+        var (former, used) = (member.Options, member.Sim!.UsedBytes);
+        member.Sim.Capacity = used + 2 * former.SegmentBytes;
+        member.Options = former with { SegmentBytes = 2 * former.SegmentBytes };
+
+        Assert.Equal(DiskFailure.Full, Assert.Throws<DiskException>(() => member.KillAndOpen()).Failure);
+
+        Assert.Equal(used, member.Sim.UsedBytes);
+        member.Options = former;
+        member.KillAndOpen();
+        Assert.Equal("kept", member.Read(1));
+    }
+
+    [Fact]
+    public void Used_segments_of_a_former_size_are_not_reused()
+    {
+        var member = new TestMember(StorageLevel.Disk, simulated: true, segmentBytes: 72 * 1024);
+        member.Open();
+        long last = 0;
+        while (member.Store.Journal.Segments.Ring < 3)
+        {
+            member.Append(++last, 1, "entry");
+            member.Settle();
+        }
+        member.Options = member.Options with { SegmentBytes = 128 * 1024 };
+        member.KillAndOpen();
+        member.LogBegin(last, 1, member.Snapshot(last, 1, "state").Identity);
+        member.AdvanceUntil(() => member.Store.Journal.Segments.Ring == 1, "the old segments are freed");
+        Assert.Equal(SegmentRing.MinSpares, member.Store.Journal.Segments.Spare);
+    }
+
+    [Fact]
     public void The_last_spare_segment_is_reserved_for_urgent_records()
     {
         var member = new TestMember(StorageLevel.Disk, simulated: true);
