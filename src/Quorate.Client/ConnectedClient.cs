@@ -116,7 +116,7 @@ internal sealed partial class ConnectedClient : QuorateClient
     }
 
     public QuorateNotAllowedException NotAllowed(string reason) =>
-        new(
+        RefusalTexts.NotAllowed(
             _options.Password is not ['"', .., '"']
                 ? reason
                 : reason + ". The quotes around the password were sent as part of the password. Remove them from the connection string."

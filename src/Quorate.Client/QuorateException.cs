@@ -28,7 +28,11 @@ public sealed class QuorateConfigurationException(string message, Exception? inn
 /// <remarks>If a permission is missing, the message names it.</remarks>
 /// <param name="message">The error message.</param>
 /// <param name="inner">The exception that caused this one, if any.</param>
-public sealed class QuorateNotAllowedException(string message, Exception? inner = null) : QuorateException(message, inner);
+public sealed class QuorateNotAllowedException(string message, Exception? inner = null) : QuorateException(message, inner)
+{
+    /// <summary>Gets whether the member did not accept the user name and password.</summary>
+    internal bool IsWrongLogin { get; init; }
+}
 
 /// <summary>
 /// The exception that is thrown when no member answers in time, or the cluster temporarily cannot accept the call. The call had no effect

@@ -118,7 +118,7 @@ internal sealed partial class Member
         if (Host is CertifiedHost host)
             host.Approve(with, without, answer);
         else
-            answer(ChangeFailure.Refused, "the members of this group believe each other: add, promote and remove change it at once");
+            answer(ChangeFailure.Refused, "approvals apply only to pbft: use `quorate members add`, `promote` or `remove`");
     }
 
     /// <summary>

@@ -51,7 +51,6 @@ public class HostingTests
 
         Assert.Equal((ChangeFailure.Refused, false), (error.ChangeFailure, error.IsTransient));
         Assert.EndsWith("is already a voter", error.Message, StringComparison.Ordinal);
-        Assert.EndsWith("votes already", Hosting.AdminErrors.AuditTextOf(error), StringComparison.Ordinal);
         await host.StopAsync();
     }
 

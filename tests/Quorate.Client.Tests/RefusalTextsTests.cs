@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Quorate.Hosting;
 
 namespace Quorate.Client.Tests;
 
@@ -22,20 +21,23 @@ public sealed class RefusalTextsTests
     [Fact]
     public void Every_phrase_occurs_in_the_sources()
     {
-        string sources = ReadSources("Quorate", "Quorate.Primitives", "Quorate.Protocols", "Quorate.Runtime", "Quorate.Typed");
+        string sources = ReadSources("Quorate.Primitives/Groups", "Quorate.Runtime/Groups");
         Assert.All(RefusalTexts.Phrases, entry => Assert.True(sources.Contains(entry.Phrase, StringComparison.Ordinal), entry.Phrase));
     }
 
-    [Fact]
-    public void Every_phrase_that_the_audit_log_keeps_stable_occurs_in_the_protocols()
-    {
-        string sources = ReadSources("Quorate.Protocols");
-        Assert.All(AuditWording.Phrases, entry => Assert.True(sources.Contains(entry.Shown, StringComparison.Ordinal), entry.Shown));
-    }
+    [Theory]
+    [InlineData("the rule Z-MARK is broken (at 7)", "the invariant Z-MARK was violated (at 7)")]
+    [InlineData("/the rule book/log is damaged", "/the rule book/log is damaged")]
+    [InlineData(
+        "group \"all others hold it\": there is no such group; \"quorate groups\" lists them",
+        "group \"all others hold it\": there is no such group; run \"quorate groups\" to list the groups"
+    )]
+    public void The_trouble_of_a_group_keeps_names(string trouble, string expected) =>
+        Assert.Equal(expected, RefusalTexts.RewordTrouble(trouble));
 
     [Fact]
     public void Every_phrase_is_replaced_by_its_own_entry() =>
-        Assert.All(RefusalTexts.Phrases, entry => Assert.Equal(entry.Replacement, RefusalTexts.RewordPhrases(entry.Phrase)));
+        Assert.All(RefusalTexts.Phrases, entry => Assert.Equal(entry.Replacement, RefusalTexts.RewordTrouble(entry.Phrase)));
 
     [Fact]
     public void Every_pattern_matches_a_string_literal_in_the_sources()

@@ -99,7 +99,7 @@ public class CatalogViewTests
         Send(client, 1, GroupOperation.Create, "orders");
         Assert.Equal(AnswerCode.Done, client.AwaitAnswer(1));
         Send(client, 2, GroupOperation.Create, "shop");
-        Assert.Equal("user anyone lacks the right to manage groups \"shop\"", Refusal(client, 2));
+        Assert.Equal("user anyone does not have permission to manage groups \"shop\"", Refusal(client, 2));
         client.Send(ClientFrame.Ask, w =>
         {
             w.Int64(7);

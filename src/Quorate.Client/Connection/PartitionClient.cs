@@ -271,7 +271,7 @@ internal sealed class PartitionClient
             ),
             RouteFailure.Creating => new QuorateUnavailableException(
                 $"The group \"{Group.Name}\" is still being created"
-                    + $"{(reason.Length > 0 ? ": " + RefusalTexts.RewordPhrases(reason) : "")}. \"quorate groups\" shows the group's progress."
+                    + $"{(reason.Length > 0 ? ": " + RefusalTexts.RewordTrouble(reason) : "")}. \"quorate groups\" shows the group's progress."
             ),
             RouteFailure.Gossip => new GossipGroupException(
                 $"The group \"{Group.Name}\" uses the gossip protocol and has no partitions. Use GetGossip or \"quorate gossip\"."

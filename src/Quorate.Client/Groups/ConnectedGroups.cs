@@ -134,7 +134,7 @@ internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? r
         };
         int replicas = row.Partitions.Count > 0 ? row.Partitions.Min(p => p.Present.Members.Length) : row.Replicas;
         int[] members = [.. row.Partitions.SelectMany(p => p.Present.Members).Select(m => (int)m.Id.Value).Distinct().Order()];
-        return new(row.Name, state, row.Protocol, row.PartitionCount, replicas, members, RefusalTexts.RewordPhrases(row.Trouble))
+        return new(row.Name, state, row.Protocol, row.PartitionCount, replicas, members, RefusalTexts.RewordTrouble(row.Trouble))
         {
             Storage = row.Storage,
             Labels = Labels.Text(row.Labels),
@@ -187,7 +187,7 @@ internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? r
             GroupState.Listed => "is still changing its replicas",
             _ => "is still being created",
         };
-        string trouble = group.Trouble.Length > 0 ? ": " + RefusalTexts.RewordPhrases(group.Trouble) : "";
+        string trouble = group.Trouble.Length > 0 ? ": " + RefusalTexts.RewordTrouble(group.Trouble) : "";
         return new(
             $"The group \"{group.Name}\" {what}{trouble}. \"quorate groups\" shows the group's progress. Pass a "
                 + "cancellation token to wait longer."

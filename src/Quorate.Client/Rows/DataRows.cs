@@ -350,8 +350,9 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
             AnswerCode.NotAllowed => RefusalTexts.NotAllowed(reason),
             AnswerCode.Locked => new QuorateUnavailableException($"Cannot access {this}: {reason}"),
             AnswerCode.NoRoom => CapacityErrors.Of(reason),
-            AnswerCode.Invalid when kind is PrimitiveKind.Groups or PrimitiveKind.Sessions => new InvalidOperationException(
-                RefusalTexts.RewordPhrases(RefusalTexts.Reword(reason))
+            AnswerCode.Invalid when kind == PrimitiveKind.Sessions => new InvalidOperationException(RefusalTexts.Reword(reason)),
+            AnswerCode.Invalid when kind == PrimitiveKind.Groups => new InvalidOperationException(
+                RefusalTexts.RewordTrouble(RefusalTexts.Reword(reason))
             ),
             AnswerCode.Invalid when client.Group.Layout is not null && RefusalTexts.FamiliesIn(reason) is [var stored, var given] =>
                 new InvalidOperationException(

@@ -1,12 +1,13 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace Quorate.Client;
 
 /// <summary>
 /// Rewords the texts with which members reject a command. Those texts are replicated and count in the state digest, so the members cannot
-/// change them (src/Quorate.Primitives/Rows/README.md). The same applies to texts that are stored in the group catalog or audited.
+/// change them (src/Quorate.Primitives/Rows/README.md). The same applies to texts that are stored in the group catalog.
 /// </summary>
-internal static class RefusalTexts
+internal static partial class RefusalTexts
 {
     private const string NotSupported = "The cluster does not support this operation yet. Finish upgrading all members.";
 
@@ -215,10 +216,9 @@ internal static class RefusalTexts
         ),
     ];
 
-    /// <summary>Phrases of texts that members compose from several parts, and their replacements.</summary>
+    /// <summary>Phrases of a group's trouble, which members compose from several parts, and their replacements.</summary>
     internal static readonly (string Phrase, string Replacement)[] Phrases =
     [
-        // Group problems, which are stored in the catalog
         (", which is away: start it", ", which is unreachable: start it"),
         (" for members that are away: start ", " for unreachable members: start "),
         (" is away, and ", " is unreachable, and "),
@@ -250,86 +250,29 @@ internal static class RefusalTexts
         ("delete groups that nobody needs", "delete unused groups"),
         (" cannot end, because ", " cannot be deleted, because "),
         ("every member holds all of a gossip group", "a gossip group always has a replica on every member"),
-        ("; \"quorate groups\" lists them", "; run \"quorate groups\" to list the groups"),
-        ("the rule ", "the invariant "),
-        (" is broken (", " was violated ("),
-        // Permission errors, which are audited
-        (" lacks the right to ", " does not have permission to "),
-        (
-            "read or write any name, which a transaction requires if it has an id or spans partitions",
-            "read or write any data. A transaction that has an id or spans partitions requires permission for at least one name"
-        ),
-        (", which its fence names", ", which is used as the fence"),
-        ("a web page of another site may not ", "a cross-site request may not "),
-        (
-            " may be the name of another site: ask by the member's address",
-            " is not a known host name of this member: use the member's address"
-        ),
-        ("that is not the operator's key of this member: it is in ", "the operator's key is wrong: this member's key is in "),
-        (
-            "changes need the operator's key of this member: run the command on its machine, where it can read ",
-            "changes need the operator's key: run the command on the member's machine with read access to "
-        ),
-        ("or send its content as the header ", "or send the contents of that file in the header "),
-        (
-            "changes need the operator's key, and it cannot be kept in ",
-            "changes need the operator's key, but the member cannot store the key in "
-        ),
-        // Errors of administrative commands, which are audited
-        ("; it may happen yet", "; the operation may still take effect"),
-        ("nobody leads", "there is no leader"),
-        (": there is nothing to hand over", ", so leadership cannot be transferred"),
-        ("; not there: ", "; unreachable: "),
-        ("this member does not lead", "this member is not the leader"),
-        ("no cluster is formed yet", "the cluster has not formed yet"),
-        ("is not in the cluster, or not any more: ask another one", "is not part of the cluster: use another member"),
-        (" is in the configuration already", " is already in the configuration"),
-        (" is in the group already", " is already in the group"),
-        (" votes already", " is already a voter"),
-        (
-            " was never heard: start it, with the members of this group and itself in --members",
-            " has never connected: start it with a --members list that includes both the current members and the new one"
-        ),
-        (
-            ": it has no address where another one could reach it; start it again with ",
-            ", so other members cannot reach it: start it again with "
-        ),
-        ("the leader's term is not open yet", "the leader has not yet committed an entry in its term"),
-        ("more voters than MaxVoters", "the configuration exceeds the maximum number of voters"),
-        ("before and after the change need not meet", "before and after the change might not intersect"),
-        ("no single member changes a group in which some may lie", "a pbft cluster changes its membership only by approval"),
-        (
-            "the members of this group believe each other: add, promote and remove change it at once",
-            "approvals apply only to pbft: use `quorate members add`, `promote` or `remove`"
-        ),
-        (
-            " has this directory or this key already: whoever is replaced comes back with both new",
-            " already has this directory or key: a replacement needs a new directory and a new key"
-        ),
-        ("directory, key or address is that of member ", "the directory, key or address belongs to member "),
-        (", or came first; look at the members and say it again", ", or has just completed: check the members and repeat the approval"),
-        ("this member has not begun yet", "this member is still starting"),
-        (
-            "nobody is promoted here: a member of this group takes its vote by itself",
-            "caspaxos does not use promotion: a member becomes a voter automatically"
-        ),
-        (
-            "still under way: the group looks through its registers first, see status",
-            "the change is still in progress: the group is scanning its registers (see quorate status)"
-        ),
-        ("too many messages wait for the ring: this one was not sent", "the ring's send queue is full: the message was not sent"),
+        ("there is no such group; ", "there is no such group; run "),
+        (" lists them", " to list the groups"),
     ];
 
-    /// <summary>Rewords a composed text, such as a group's problems or an administrative error, by replacing its known phrases.</summary>
-    public static string RewordPhrases(string text)
+    /// <summary>Rewords a group's trouble, or a text that includes it. Names in quotes are kept.</summary>
+    public static string RewordTrouble(string text)
     {
-        foreach (var (phrase, replacement) in Phrases)
-            text = text.Replace(phrase, replacement, StringComparison.Ordinal);
-        return text;
+        if (text.Length == 0)
+            return text;
+        string[] parts = text.Split('"');
+        for (int i = 0; i < parts.Length; i += 2)
+        {
+            parts[i] = Violation().Replace(parts[i], "the invariant $1 was violated (");
+            foreach (var (phrase, replacement) in Phrases)
+                parts[i] = parts[i].Replace(phrase, replacement, StringComparison.Ordinal);
+        }
+        return string.Join('"', parts);
     }
 
-    /// <summary>Creates the exception for a request that a member denied.</summary>
-    public static QuorateNotAllowedException NotAllowed(string reason) => new(RewordPhrases(reason));
+    /// <summary>Creates the exception for a request or a login that a member denied.</summary>
+    public static QuorateNotAllowedException NotAllowed(string reason) =>
+        // Every release refuses a login with these words. In a permission error, they can only be part of a quoted name.
+        new(reason) { IsWrongLogin = reason.Split('"')[0].Contains("password is wrong: ", StringComparison.Ordinal) };
 
     /// <summary>Returns the message to show for a member's text. A text that is not in the table is returned unchanged.</summary>
     public static string Reword(string reason)
@@ -343,6 +286,9 @@ internal static class RefusalTexts
 
     /// <summary>Gets the stored and the given key family if that is what a text refuses, and otherwise <see langword="null"/>.</summary>
     public static object[]? FamiliesIn(string reason) => Match(("*" + OtherFamily).Split('*'), reason) is { } values ? values[1..] : null;
+
+    [GeneratedRegex(@"the rule (\S+) is broken \(")]
+    private static partial Regex Violation();
 
     private static string? Find(string text)
     {

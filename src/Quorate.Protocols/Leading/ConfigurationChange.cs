@@ -7,7 +7,7 @@ internal static class ConfigurationChange
     public static string? Validate(ClusterConfiguration next) =>
         next.Outgoing.Length > 0 ? "joint configurations cannot be proposed"
         : next.VoterCount == 0 ? "a configuration needs a voter"
-        : next.VoterCount > Limits.MaxVoters ? "more voters than MaxVoters"
+        : next.VoterCount > Limits.MaxVoters ? "the configuration exceeds the maximum number of voters"
         : null;
 
     /// <summary>

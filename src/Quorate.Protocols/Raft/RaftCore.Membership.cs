@@ -22,7 +22,7 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.ChangeWaitsForOpenTerm, !ownTerm);
         Rules.Reached(Rule.ChangeWaitsForTheOther, ownTerm && S.Latest.Index > S.Commit);
         if (!ownTerm)
-            _out.Answer(p.Id, AnswerKind.Busy, reason: "the leader's term is not open yet");
+            _out.Answer(p.Id, AnswerKind.Busy, reason: "the leader has not yet committed an entry in its term");
         else if (S.Latest.Index > S.Commit)
             _out.Answer(p.Id, AnswerKind.Busy, reason: "another change is under way");
         else if (S.Transferring)

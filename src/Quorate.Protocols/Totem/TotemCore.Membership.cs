@@ -35,7 +35,7 @@ internal sealed partial class TotemCore
         if (next.VoterCount == 0)
             return "a configuration needs a voter";
         if (next.VoterCount > Limits.MaxVoters)
-            return "more voters than MaxVoters";
+            return "the configuration exceeds the maximum number of voters";
         if (QuorumSystem.Validate(next) is { } impossible)
             return impossible;
         int changed = 0;
@@ -49,7 +49,7 @@ internal sealed partial class TotemCore
         // Replacing a voter's directory counts as two changes; in one step, the quorums might not intersect (storage.md §6.3).
         if (changed > 1)
             return "more than one voter would change";
-        return Overlap.Always(S.Configuration, next) ? null : "quorums before and after the change need not meet";
+        return Overlap.Always(S.Configuration, next) ? null : "quorums before and after the change might not intersect";
     }
 
     /// <summary>Returns a learner that would be promoted but is too far behind or has not been in contact recently, or null.</summary>

@@ -80,7 +80,7 @@ internal sealed partial class CertifiedHost
         {
             ApprovalOutcome.Counted => $"approved; the change needs matching approvals from {latest.WeakQuorum} members",
             ApprovalOutcome.Scheduled => Scheduled,
-            _ => "another change is under way, or came first; look at the members and say it again",
+            _ => "another change is under way, or has just completed: check the members and repeat the approval",
         };
         waiting.ForEach(a => a.Answer(outcome == ApprovalOutcome.Void ? ChangeFailure.Busy : null, text));
     }

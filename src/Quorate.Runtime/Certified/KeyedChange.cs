@@ -23,10 +23,10 @@ internal readonly record struct KeyedChange(ConfiguredMember? With, ReplicaId Wi
                 ? $"member {Without.Value} is not in the configuration"
                 : KeyedGroup.RefusalOf(present.Members.Length - 1);
         if (present.Find(with.Id) is { } former && (former.Directory == with.Directory || former.Key == with.Key))
-            return $"member {with.Id.Value} has this directory or this key already: whoever is replaced comes back with both new";
+            return $"member {with.Id.Value} already has this directory or key: a replacement needs a new directory and a new key";
         foreach (var m in present.Members)
             if (m.Id != with.Id && (m.Directory == with.Directory || m.Key == with.Key || m.Address == with.Address))
-                return $"directory, key or address is that of member {m.Id.Value}";
+                return $"the directory, key or address belongs to member {m.Id.Value}";
         return KeyedGroup.RefusalOf(present.With(with).Members.Length);
     }
 }

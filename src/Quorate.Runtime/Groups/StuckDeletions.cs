@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Groups;
 internal sealed class StuckDeletions(Member member, ICatalog catalog, GroupStores stores, PrimaryCoordinator primaries)
 {
     /// <summary>
-    /// Refuses a forced deletion that the reachable members can finish without force, and otherwise returns null. The text is audited.
+    /// Refuses a forced deletion that the reachable members can finish without force, and otherwise returns null.
     /// </summary>
     public string? ValidateForcedDelete(string name)
     {

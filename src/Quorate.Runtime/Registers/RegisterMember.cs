@@ -155,12 +155,11 @@ public sealed class RegisterMember : IMemberKind
     {
         var present = Configuration;
         return Group is null
-            ? "this member has not begun yet"
+            ? "this member is still starting"
             : change switch
             {
-                MembershipChange.Promote =>
-                    "nobody is promoted here: a member of this group takes its vote by itself when it has caught up",
-                MembershipChange.Add when present.Find(id) is not null => $"member {id.Value} is in the group already",
+                MembershipChange.Promote => "caspaxos does not use promotion: a member becomes a voter automatically when it has caught up",
+                MembershipChange.Add when present.Find(id) is not null => $"member {id.Value} is already in the group",
                 MembershipChange.Add when address.Length == 0 => "an address HOST:PORT is needed",
                 MembershipChange.Add when Array.Find(present.Members, m => m.Address == address) is { } other =>
                     $"{address} is the address of member {other.Id.Value}",

@@ -63,7 +63,7 @@ internal sealed class AccessGate
         if (ReferenceEquals(user, User.Unrestricted))
             return null;
         return PermissionRules.Missing(user.Rights, request) is { } missing
-            ? new(AnswerCode.NotAllowed, $"user {user.Name} lacks the right to {missing}")
+            ? new(AnswerCode.NotAllowed, $"user {user.Name} does not have permission to {missing}")
             : null;
     }
 

@@ -75,7 +75,7 @@ internal static class PermissionRules
             Permission.AdministerAndReadAll => rights.Allows(Right.Read, []) ? null : "read all names (--read '*')",
             Permission.SomeData => rights.UsesSomeData
                 ? null
-                : "read or write any name, which a transaction requires if it has an id or spans partitions",
+                : "read or write any data. A transaction that has an id or spans partitions requires permission for at least one name",
             Permission.ByTopicRole => Missing(rights, request, RoleOf(request) == TopicRole.Answerer ? Permission.Write : Permission.Read),
             _ => "act as a member",
         };
@@ -95,7 +95,7 @@ internal static class PermissionRules
         Mutants.Swap(Mutant.FenceNeedsNoPermission, ref rights, UserRights.All);
         return fence.Kind == default || rights.Allows(Right.Hold, name)
             ? null
-            : Describe("hold", OperationTable.NameOf(fence.Kind), name) + ", which its fence names";
+            : Describe("hold", OperationTable.NameOf(fence.Kind), name) + ", which is used as the fence";
     }
 
     private static TopicRole RoleOf(in ClientRequest request)

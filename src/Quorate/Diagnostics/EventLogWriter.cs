@@ -116,7 +116,7 @@ internal sealed class EventLogWriter(ILogger logger, Func<int> member)
         if (!logger.IsEnabled(level))
             return;
         // These events quote texts that are also stored in the group catalog.
-        string text = logged.Kind is LogEvent.PartitionClosed or LogEvent.Setting ? RefusalTexts.RewordPhrases(logged.Text) : logged.Text;
+        string text = logged.Kind is LogEvent.PartitionClosed or LogEvent.Setting ? RefusalTexts.RewordTrouble(logged.Text) : logged.Text;
         logger.Log(
             level,
             new EventId((int)logged.Kind, logged.Kind.ToString()),

@@ -364,7 +364,7 @@ internal sealed class MemberRunner : IAsyncDisposable
                 AdminErrors.Create(
                     new ChangeError(
                         ChangeFailure.NotLeader,
-                        $"no cluster is formed yet, or this instance is no member of it: {Candidacy?.Activity ?? "it is not running"}"
+                        $"the cluster has not formed yet, or this instance is no member of it: {Candidacy?.Activity ?? "it is not running"}"
                     )
                 )
             );

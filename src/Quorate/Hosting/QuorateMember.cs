@@ -321,7 +321,7 @@ public sealed partial class QuorateMember : IServed
             (member, answer) =>
             {
                 if (member.Status.OrdersRequests)
-                    answer(ChangeError.Refused($"nobody leads with the protocol {Options.Protocol}: there is nothing to hand over"));
+                    answer(ChangeError.Refused($"there is no leader with the protocol {Options.Protocol}, so leadership cannot be transferred"));
                 else if (NoLeaderReason(member) is { } nobody)
                     answer(new(ChangeFailure.NotLeader, nobody));
                 else if (member.Host is null || member.Status.Role != Kernel.Role.Leader)
@@ -411,7 +411,7 @@ public sealed partial class QuorateMember : IServed
     private async Task SubmitAsync(ChangeRequest request, CancellationToken cancellationToken)
     {
         if (_keyedIdentity is not null)
-            throw AdminErrors.Create("no single member changes a group in which some may lie: see `quorate members approve`");
+            throw AdminErrors.Create("a pbft cluster changes its membership only by approval: see `quorate members approve`");
         var submit = WithLeader(
             (member, answer) =>
             {
@@ -532,7 +532,7 @@ public sealed partial class QuorateMember : IServed
     private static string? NoLeaderReason(Member member)
     {
         if (!member.Formed)
-            return "no cluster is formed yet";
+            return "the cluster has not formed yet";
         if (member.Status.OrdersRequests || !member.Status.Leader.IsNone)
             return null;
         if (member.Health.Quorum.Loss is { Length: > 0 } loss)
@@ -542,7 +542,7 @@ public sealed partial class QuorateMember : IServed
         if (present.Find(self) is null)
             return ChangeError.NotInCluster.Text;
         string[] missing = [.. present.Members.Where(m => m.Id != self && !member.Mesh.IsUp(m.Id)).Select(m => member.Mesh.Describe(m.Id))];
-        string away = missing.Length == 0 ? "" : $"; not there: {string.Join(", ", missing)}";
-        return $"nobody leads: {VoterReachability.Of(present, self, member.Mesh)}{away}";
+        string away = missing.Length == 0 ? "" : $"; unreachable: {string.Join(", ", missing)}";
+        return $"there is no leader: {VoterReachability.Of(present, self, member.Mesh)}{away}";
     }
 }

@@ -75,7 +75,10 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
             .ConfigureAwait(false);
         if (!answered)
             throw AdminErrors.Create(
-                new ChangeError(ChangeFailure.Unknown, "still under way: the group looks through its registers first, see status")
+                new ChangeError(
+                    ChangeFailure.Unknown,
+                    "the change is still in progress: the group is scanning its registers (see quorate status)"
+                )
             );
         if (wrong is { } error)
             throw AdminErrors.Create(error);

@@ -49,7 +49,7 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger) : PumpedGr
         if (!answered)
             throw AdminErrors.Create(ChangeError.Unknown("it is not known whether the message was sent"));
         if (!delivered)
-            throw AdminErrors.Create(new ChangeError(ChangeFailure.Busy, "too many messages wait for the ring: this one was not sent"));
+            throw AdminErrors.Create(new ChangeError(ChangeFailure.Busy, "the ring's send queue is full: the message was not sent"));
     }
 
     /// <summary>Returns the current ring configuration, and then everything that the ring delivers at this member, without gaps.</summary>

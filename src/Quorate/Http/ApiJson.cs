@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Quorate.Hosting;
 
 namespace Quorate.Http;
 
@@ -10,8 +9,7 @@ namespace Quorate.Http;
 /// <param name="ChangeFailure">The name of a <see cref="Quorate.ChangeFailure"/>, or null for any other error.</param>
 internal sealed record ApiError(string Error, int Leader, string LeaderHttp = "", string? KeyFile = null, string? ChangeFailure = null)
 {
-    public static ApiError Of(QuorateException error) =>
-        new(AdminErrors.AuditTextOf(error), 0, ChangeFailure: error.ChangeFailure?.ToString());
+    public static ApiError Of(QuorateException error) => new(error.Message, 0, ChangeFailure: error.ChangeFailure?.ToString());
 }
 
 /// <summary>Source-generated JSON serialization for the HTTP API, so that <c>quorate status</c> needs no reflection.</summary>

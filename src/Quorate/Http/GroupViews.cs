@@ -35,7 +35,7 @@ internal static class GroupViews
             Name = group.Row.Name,
             Protocol = group.Row.Protocol,
             Partitions = group.Row.PartitionCount,
-            Trouble = RefusalTexts.RewordPhrases(group.Trouble),
+            Trouble = RefusalTexts.RewordTrouble(group.Trouble),
             DataBytes = GroupUsage.Of(member, group).Bytes,
             State = GroupJson.NameOf(
                 group.Row.State switch

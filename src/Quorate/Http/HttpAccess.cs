@@ -151,7 +151,7 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
             row.Route != LoginApi.Path
             && (caller.Kind == CallerKind.Open || (caller.Kind == CallerKind.None && row.Permission == Permission.None));
         return SiteRules.IsFromAnotherSite(context.Request) || (needsNoCredential && Sites.MayBeRebound(context.Request))
-            ? new ApiError($"a web page of another site may not {(servesData ? "read or change" : "change")} anything here", 0)
+            ? new ApiError($"a cross-site request may not {(servesData ? "read or change" : "change")} anything here", 0)
             : null;
     }
 
@@ -166,14 +166,14 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
             string reason = KeyFileFor(context) is null ? "its data directory" : $"{key.File}: {no.Message}";
-            return new ApiError($"changes need the operator's key, and it cannot be kept in {reason}", 0);
+            return new ApiError($"changes need the operator's key, but the member cannot store the key in {reason}", 0);
         }
         string error =
-            shown.Length > 0 ? $"that is not the operator's key of this member: it is in {KeyLocationFor(context)} on its machine"
+            shown.Length > 0 ? $"the operator's key is wrong: this member's key is in {KeyLocationFor(context)} on its machine"
             : HttpMethods.IsGet(context.Request.Method)
                 ? $"reading data needs the operator's key: send the content of {KeyLocationFor(context)} in the header {OperatorKey.Header}"
-            : $"changes need the operator's key of this member: run the command on its machine, where it can read {KeyLocationFor(context)}, "
-                + $"or send its content as the header {OperatorKey.Header}";
+            : $"changes need the operator's key: run the command on the member's machine with read access to {KeyLocationFor(context)}, "
+                + $"or send the contents of that file in the header {OperatorKey.Header}";
         return new ApiError(error, 0, KeyFile: KeyFileFor(context));
     }
 
@@ -207,7 +207,7 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
             return null;
         key.TryOpen(); // this creates the key that the error names
         return new ApiError(
-            $"{host} may be the name of another site: ask by the member's address, or send the content of "
+            $"{host} is not a known host name of this member: use the member's address, or send the content of "
                 + $"{KeyLocationFor(context)} as the header {OperatorKey.Header}",
             0,
             KeyFile: KeyFileFor(context)

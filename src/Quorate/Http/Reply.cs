@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
-using Quorate.Client;
 using Quorate.Http.Responses;
 
 namespace Quorate.Http;
@@ -38,11 +37,8 @@ internal static class Reply
     public static Task StatusAsync(HttpContext context, MemberStatus status) =>
         TextAsync(context, 200, JsonSerializer.Serialize(status, ApiJson.Default.MemberStatus) + "\n", "application/json");
 
-    public static Task ErrorAsync(HttpContext context, int code, ApiError error)
-    {
-        error = error with { Error = RefusalTexts.RewordPhrases(error.Error) }; // the audit log keeps the original
-        return TextAsync(context, code, JsonSerializer.Serialize(error, ApiJson.Default.ApiError) + "\n", "application/json");
-    }
+    public static Task ErrorAsync(HttpContext context, int code, ApiError error) =>
+        TextAsync(context, code, JsonSerializer.Serialize(error, ApiJson.Default.ApiError) + "\n", "application/json");
 
     /// <summary>
     /// Runs a handler. Responds with 400 if the request is malformed, and with the specified code if the member rejects it.

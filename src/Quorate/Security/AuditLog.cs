@@ -60,7 +60,7 @@ internal sealed class AuditLog : IAudit
     /// <summary>Awaits an operator's change, and reports its outcome in the words of the audit log. Failures are thrown as well.</summary>
     public static async Task ObserveAsync(Task change, Action<string> report)
     {
-        string outcome = "unknown: nobody waited for it";
+        string outcome = "unknown: the caller did not wait for the outcome";
         try
         {
             await change.ConfigureAwait(false);
@@ -68,12 +68,11 @@ internal sealed class AuditLog : IAudit
         }
         catch (QuorateException error)
         {
-            string reason = AuditWording.Of(AdminErrors.AuditTextOf(error));
             outcome = error.ChangeFailure switch
             {
-                ChangeFailure.Unknown => "unknown: " + reason,
-                ChangeFailure.Draining => "started: " + reason,
-                _ => IAudit.Refused + reason,
+                ChangeFailure.Unknown => "unknown: " + error.Message,
+                ChangeFailure.Draining => "started: " + error.Message,
+                _ => IAudit.Refused + error.Message,
             };
             throw;
         }

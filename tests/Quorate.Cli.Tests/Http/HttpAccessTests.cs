@@ -1,8 +1,10 @@
 using System.Net;
 using System.Security.Claims;
+using System.Text;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
+using Quorate.Client;
 using Quorate.Hosting;
 using Quorate.Http;
 using Quorate.Runtime.Frontends;
@@ -178,13 +180,9 @@ public sealed class HttpAccessTests : IDisposable, IAudit
 
     [Theory]
     [InlineData(null, null, "done")]
-    [InlineData(ChangeFailure.NotLeader, "this member does not lead", "refused: this member does not lead")]
-    [InlineData(ChangeFailure.Unknown, "leadership was lost; it may happen yet", "unknown: leadership was lost; it may happen yet")]
-    [InlineData(
-        ChangeFailure.Refused,
-        "index 3 is also damaged and would be lost with index 2: specify it as well",
-        "refused: index 3 above 2 is damaged, too, and would be lost with it: name it as well"
-    )]
+    [InlineData(ChangeFailure.NotLeader, "this member does not lead", "refused: this member is not the leader")]
+    [InlineData(ChangeFailure.Unknown, "timeout; it may happen yet", "unknown: timeout; the operation may still take effect")]
+    [InlineData(ChangeFailure.Refused, "Totem has no leadership to transfer", "refused: Totem has no leadership to transfer")]
     [InlineData(ChangeFailure.Refused, "member 4 is being drained", "refused: member 4 is being drained")]
     [InlineData(ChangeFailure.Draining, "member 3 is being drained", "started: member 3 is being drained")]
     public async Task A_change_of_the_members_is_audited_with_its_own_outcome_whatever_the_response(
@@ -201,6 +199,19 @@ public sealed class HttpAccessTests : IDisposable, IAudit
             }));
         Assert.Equal(409, await AskAsync(route, Request("POST")));
         Assert.Equal(outcome, Assert.Single(_lines).Outcome);
+    }
+
+    [Theory, InlineData("the rule book"), InlineData("nobody leads"), InlineData("all others hold it")]
+    public async Task Errors_keep_the_names_that_users_chose(string name)
+    {
+        using var body = new MemoryStream();
+        var context = Request("GET");
+        context.Response.Body = body;
+
+        await Reply.ErrorAsync(context, 404, $"the znode /{name} does not exist");
+
+        Assert.Contains(name, Encoding.UTF8.GetString(body.ToArray()));
+        Assert.Contains(name, RefusalTexts.NotAllowed($"user ann does not have permission to write map \"{name}\"").Message);
     }
 
     private HttpRoute Audited(string path, RequestDelegate answer) =>

@@ -296,7 +296,7 @@ public sealed class UsersTests : IAsyncLifetime
             StringComparison.Ordinal
         );
         Assert.Contains(
-            "\"name\":\"prices\",\"outcome\":\"refused: user ann lacks the right to write map",
+            "\"name\":\"prices\",\"outcome\":\"refused: user ann does not have permission to write map",
             lines[1],
             StringComparison.Ordinal
         );

@@ -187,7 +187,7 @@ public class GateTests
         Assert.Equal(AnswerCode.Done, Change(drop, "inbox/b", DataCondition.IsAbsent).Code);
         string zero = new('\0', sizeof(long));
         Assert.Equal(
-            "user drop lacks the right to read counter \"inbox/n\"",
+            "user drop does not have permission to read counter \"inbox/n\"",
             Change(drop, "inbox/n", action: DataAction.Add, value: zero, kind: PrimitiveKind.Counter).Reason
         );
         Assert.Equal(AnswerCode.Done, Change(drop, "inbox/n", action: DataAction.Add, value: zero, kind: PrimitiveKind.IdGenerator).Code);

@@ -35,9 +35,7 @@ internal sealed class DataRequestRunner(RequestSlots slots)
         }
         catch (QuorateNotAllowedException error) when (HttpCaller.Of(context) is { Kind: CallerKind.User } caller)
         {
-            // Every release ends the refusal of a login with these words.
-            bool isLoginRefused = error.Message.EndsWith("password is wrong: " + caller.User.Name, StringComparison.Ordinal);
-            var (code, reason) = !isLoginRefused
+            var (code, reason) = !error.IsWrongLogin
                 ? (403, error.Message)
                 : (
                     503,
