@@ -51,7 +51,7 @@ public sealed class JoinTests : IAsyncLifetime
         await _cluster.WaitUntilReadyAsync(raised);
         var rolledBack = Start(2, Usual);
         await _cluster.WaitUntilReadyAsync(rolledBack);
-        Assert.Equal("protocol raft", await raised.QueryAsync(static m => m.Options.Instance!.Kind));
+        Assert.Equal("protocol raft", await raised.QueryAsync(static m => m.Options.Instance!.Kind.ToString()));
 
         await Task.WhenAll(first.StopAsync(), rolledBack.StopAsync());
 

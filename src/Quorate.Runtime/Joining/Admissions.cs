@@ -79,7 +79,7 @@ internal sealed class Admissions(Instance instance, Member member)
 
     private bool IsAdmissible(InstanceCard? card) =>
         card is { Member: null }
-        && Instance.Fits(card.Kind, instance.Kind)
+        && card.Kind.Fits(instance.Kind)
         && instance.Managed!.Admits(card)
         && !Array.Exists(Present.Members, m => m.Directory == card.Directory);
 }

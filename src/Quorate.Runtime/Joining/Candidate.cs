@@ -91,7 +91,7 @@ internal sealed class Candidate(Instance instance, long startedAt)
         if (Choose(members) is not { Member: { } member, Sighting: { } cluster } newest || !MayJoin(cluster))
             return Refuse(members);
         instance.Clusters.Remember(members.Aggregate(cluster, static (merged, card) => merged.MergedWith(card.Sighting)));
-        if (!Instance.Fits(instance.Kind, newest.Kind))
+        if (!instance.Kind.Fits(newest.Kind))
             return Candidacy.Blocked($"the cluster uses {newest.Kind}, but this instance was started with {instance.Kind}");
         if (Array.Find(member.Applied.Configuration.Members, m => m.Directory == instance.Directory.Directory) is { } seat)
             return TakeSeat(seat, member);

@@ -166,7 +166,7 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
     {
         bool IsUnlistedAndStays(InstanceCard card) =>
             !card.IsDeparting
-            && Instance.Fits(card.Kind, instance.Kind)
+            && card.Kind.Fits(instance.Kind)
             && (card.Member is null || card.Member.Cluster == member.ClusterId)
             && !Array.Exists(configuration.Members, m => m.Directory == card.Directory);
         bool hasSuccessor = !SeeksSuccessor || instance.View.Answers.Any(IsUnlistedAndStays);

@@ -10,7 +10,6 @@ namespace Quorate.Runtime.Joining;
 internal sealed class Instance : ICardHandler, IDisposable
 {
     private const long PollMicros = 50_000;
-    private const string LargeRequests = " and large requests";
 
     private readonly CardPort _port;
     private readonly Candidate? _candidate;
@@ -76,12 +75,8 @@ internal sealed class Instance : ICardHandler, IDisposable
 
     public long NextWake { get; private set; }
 
-    /// <summary>Gets the text of <see cref="InstanceCard.Kind"/>. A member reports the request limit that its cluster uses.</summary>
-    public string Kind => $"protocol {Settings.Protocol}{((Managed?.UsesLargeRequests ?? Settings.LargeRequests) ? LargeRequests : "")}";
-
-    /// <summary>Determines whether a candidate fits a cluster. Its request limit may be higher (storage.md §6.7).</summary>
-    public static bool Fits(string candidateKind, string clusterKind) =>
-        candidateKind == clusterKind || candidateKind == clusterKind + LargeRequests;
+    /// <summary>Gets the settings that all members must share. A member reports the request limit that its cluster uses.</summary>
+    public InstanceKind Kind => InstanceKind.Of(Settings.Protocol, Managed?.UsesLargeRequests ?? Settings.LargeRequests);
 
     /// <inheritdoc cref="InstanceView.Discover"/>
     public void Discover(Discovery discovery) => View.Discover(discovery, _now);

@@ -12,8 +12,8 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
     /// <summary>A DNS name of 253 characters, and a port.</summary>
     private const int MaxAddressLength = 260;
 
-    /// <summary>Gets the settings that all members must share, as text for a message.</summary>
-    public string Kind { get; init; } = "";
+    /// <summary>Gets the settings that all members must share.</summary>
+    public InstanceKind Kind { get; init; } = new("");
 
     /// <summary>Gets the number of voters with which it would form a cluster, or 0 if it does not form one.</summary>
     public int FormsWith { get; init; }
@@ -35,7 +35,7 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
     /// <summary>Gets the address that the sender has dialed. It is empty in an answer, and from release 0.3.0.</summary>
     public string Dialed { get; init; } = "";
 
-    /// <summary>Gets a candidate's evidence of a cluster, as text for a message, or an empty string if it has none.</summary>
+    /// <summary>Gets a candidate's evidence of a cluster, or an empty string if it has none.</summary>
     public string Objection { get; init; } = "";
 
     /// <summary>Gets the cluster that it knows. A member always describes its own.</summary>
@@ -70,7 +70,7 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
         var r = new ByteReader(bytes);
         var card = new InstanceCard(r.Text(), r.UInt64(), r.Text())
         {
-            Kind = r.Text(),
+            Kind = InstanceKind.Parse(r.Text()),
             FormsWith = r.Byte(),
             Agreement = r.Sized() is { IsEmpty: false } agreement ? BootstrapRecord.Decode(agreement) : null,
             LastProposal = r.Int64(),
@@ -92,7 +92,7 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
         w.Text(ClusterName);
         w.UInt64(Directory);
         w.Text(Address);
-        w.Text(Kind);
+        w.Text(Kind.ToString());
         w.Byte((byte)FormsWith);
         w.Sized(Agreement?.Encode() ?? []);
         w.Int64(LastProposal);

@@ -55,7 +55,7 @@ internal sealed class InstanceStop(Instance instance)
     /// <summary>Describes a stopping candidate. It has a kind of its own, so that no leader of any release admits it.</summary>
     public static InstanceCard Describe(InstanceCard card)
     {
-        string kind = "stopping";
+        var kind = new InstanceKind("stopping");
         Mutants.Swap(Mutant.StoppingCandidateAdmitted, ref kind, card.Kind);
         return card with { IsDeparting = true, Kind = kind };
     }

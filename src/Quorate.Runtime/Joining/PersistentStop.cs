@@ -33,7 +33,7 @@ internal sealed class PersistentStop(Instance instance, Member member)
             .Select(static m => (m.Directory, m.Id))
             .Concat(
                 instance
-                    .View.Answers.Where(card => card.Member is null && Instance.Fits(card.Kind, instance.Kind))
+                    .View.Answers.Where(card => card.Member is null && card.Kind.Fits(instance.Kind))
                     .Select(static card => (card.Directory, ReplicaId.None))
             )
             .DistinctBy(static other => other.Directory);
