@@ -12,14 +12,13 @@ internal sealed record SettingsReport(LoadedSettings Loaded, ZooEntry[] Lines, S
 
     public void Print()
     {
-        foreach (var file in Lines.GroupBy(static line => line.Source.Split(" line ")[0]))
+        foreach (var file in Lines.GroupBy(static line => line.Source.Name))
         {
             Console.WriteLine(file.Key + ":");
             foreach (var line in file)
             {
-                string number = line.Source[file.Key.Length..].Split(' ')[^1];
                 string text = $"{line.Name}={line.ShownValue}";
-                Console.WriteLine(ZooEntry.Printable($"{number, 4}  {StatusOf(line), -10}  {text, -44}  {line.Meaning}"));
+                Console.WriteLine(ZooEntry.Printable($"{line.Source.Line, 4}  {StatusOf(line), -10}  {text, -44}  {line.Meaning}"));
             }
         }
         Console.WriteLine("\nResulting settings:");
@@ -40,7 +39,7 @@ internal sealed record SettingsReport(LoadedSettings Loaded, ZooEntry[] Lines, S
                 ["lines"] = new JsonArray([
                     .. Lines.Select(static line => new JsonObject
                     {
-                        ["source"] = line.Source,
+                        ["source"] = line.Source.ToString(),
                         ["key"] = line.Name,
                         ["value"] = line.ShownValue,
                         ["status"] = StatusOf(line),

@@ -55,7 +55,7 @@ internal static class EnsembleKeys
     {
         foreach (var entry in zoo.Entries.Where(IsDynamic))
             entry.Refuse($"dynamicConfigFile is set; move this line to {file.Value}");
-        foreach (var entry in JavaProperties.Parse(ConfigText.Read(file.Value, Encoding.Latin1), line => $"{file.Value} line {line}"))
+        foreach (var entry in JavaProperties.Parse(ConfigText.Read(file.Value, Encoding.Latin1), line => new(file.Value, line)))
         {
             zoo.Add(entry);
             if (!IsDynamic(entry))

@@ -11,7 +11,7 @@ internal static class JavaProperties
 
     /// <summary>Returns all entries in order, including duplicates. Keys and values are trimmed, as ZooKeeper trims them.</summary>
     /// <param name="sourceOf">Describes a line number for messages.</param>
-    public static IEnumerable<ZooEntry> Parse(string text, Func<int, string> sourceOf)
+    public static IEnumerable<ZooEntry> Parse(string text, Func<int, ZooSource> sourceOf)
     {
         string[] lines = text.Split(["\r\n", "\r", "\n"], StringSplitOptions.None);
         var logical = new StringBuilder();
@@ -34,7 +34,7 @@ internal static class JavaProperties
         }
     }
 
-    private static ZooEntry Split(string line, string source)
+    private static ZooEntry Split(string line, ZooSource source)
     {
         int end = 0;
         while (end < line.Length && line[end] is not ('=' or ':' or ' ' or '\t' or '\f'))

@@ -48,7 +48,7 @@ internal static partial class JvmOptions
         // An option of the environment remains, with the lowest precedence, if a script replaces its variable.
         foreach (var (word, variable) in inherited.Except(final).Concat(final).Reverse().DistinctBy(static o => o.Word).Reverse())
         {
-            string source = inherited.Contains((word, variable)) ? variable : shell.SourceOf(word) ?? variable;
+            var source = inherited.Contains((word, variable)) ? variable : shell.SourceOf(word) ?? variable;
             if (IsOption(word))
                 configuration.Add(Parse(word, source));
             else
@@ -66,7 +66,7 @@ internal static partial class JvmOptions
     private static (string Word, string Variable)[] WordsOf(Dictionary<string, string> values) =>
         [.. Variables.SelectMany(name => Split(values.GetValueOrDefault(name, "")).Select(word => (word, name)))];
 
-    private static ZooEntry Parse(string option, string source)
+    private static ZooEntry Parse(string option, ZooSource source)
     {
         string[] parts = option.Split('=', 2);
         string value = parts.Length > 1 ? parts[1] : "";
@@ -79,7 +79,7 @@ internal static partial class JvmOptions
     [GeneratedRegex(@"\S?-Dzookeeper\.security\.auth_to_local=\S*(?:\s+(?:RULE:|DEFAULT)\S*)*|[^ \t\r\n]+")]
     private static partial Regex Word();
 
-    private static void RefuseIfOpaque(ZooConfiguration configuration, string word, string source)
+    private static void RefuseIfOpaque(ZooConfiguration configuration, string word, ZooSource source)
     {
         if (
             word.StartsWith('@')

@@ -11,7 +11,7 @@ namespace Quorate.Cli.ZooCfg;
 internal sealed partial class ShellVariables(Dictionary<string, string> values)
 {
     private const int MaxFiles = 32;
-    private readonly Dictionary<string, string> _sources = [];
+    private readonly Dictionary<string, ZooSource> _sources = [];
     private readonly List<string> _candidates = [];
     private int _files;
 
@@ -21,7 +21,7 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
     public string? ValueOf(string name) => values.GetValueOrDefault(name);
 
     /// <summary>Returns the file and line in which a word first appears.</summary>
-    public string? SourceOf(string word) => _sources.GetValueOrDefault(word);
+    public ZooSource? SourceOf(string word) => _sources.GetValueOrDefault(word);
 
     /// <summary>Reads a script. Throws <see cref="CommandException"/> if it cannot be understood.</summary>
     public void Read(string path, bool isConditional = false)
@@ -50,7 +50,7 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
         while (lexer.Next() is var (word, isOperator))
         {
             bool isConditional = depth > 0 || parentheses > 0 || isChained;
-            string source = $"{path} line {lexer.Line}";
+            var source = new ZooSource(path, lexer.Line);
             if (isOperator)
             {
                 parentheses = Math.Max(
@@ -90,7 +90,7 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
         }
     }
 
-    private void Assign(string name, string value, string source, bool isConditional)
+    private void Assign(string name, string value, ZooSource source, bool isConditional)
     {
         string[] words = Record(value, source);
         bool isForServer = JvmOptions.Variables.Contains(name);
@@ -103,7 +103,7 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
             values[name] = value.Contains(ShellLexer.Computed, StringComparison.Ordinal) ? ShellLexer.Computed : ShellLexer.Unset;
     }
 
-    private string[] Record(string value, string source)
+    private string[] Record(string value, ZooSource source)
     {
         string[] words = JvmOptions.Split(value);
         foreach (string word in words)

@@ -13,9 +13,17 @@ internal enum ZooStatus : byte
     Refused,
 }
 
+/// <summary>The file or variable that an entry comes from.</summary>
+internal sealed record ZooSource(string Name, int? Line = null)
+{
+    public static implicit operator ZooSource(string name) => new(name);
+
+    public override string ToString() => Line is null ? Name : $"{Name} line {Line}";
+}
+
 /// <summary>One line of zoo.cfg, one <c>-D</c> option or one variable, and how it is understood.</summary>
 /// <param name="name">The name as written; an option begins with <c>-D</c>.</param>
-internal sealed partial class ZooEntry(string name, string value, string source)
+internal sealed partial class ZooEntry(string name, string value, ZooSource source)
 {
     public const string PropertyPrefix = "-Dzookeeper.";
 
@@ -29,7 +37,7 @@ internal sealed partial class ZooEntry(string name, string value, string source)
 
     public string Value { get; } = value;
 
-    public string Source { get; } = source;
+    public ZooSource Source { get; } = source;
 
     /// <summary>Gets the value before its escapes were decoded.</summary>
     public string RawValue { get; init; } = "";

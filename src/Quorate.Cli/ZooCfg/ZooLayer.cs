@@ -15,7 +15,7 @@ internal sealed class ZooLayer(string? file, Dictionary<string, string> environm
     {
         var lines = file is null
             ? _image.Lines(Zoo)
-            : JavaProperties.Parse(ConfigText.Read(file, Encoding.Latin1), line => $"{file} line {line}");
+            : JavaProperties.Parse(ConfigText.Read(file, Encoding.Latin1), line => new(file, line));
         foreach (var line in lines)
         {
             // Any report about such a value would print the password.
