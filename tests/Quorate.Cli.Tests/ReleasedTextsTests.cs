@@ -1,6 +1,9 @@
 using Quorate.Client;
+using Quorate.Hosting;
 using Quorate.Primitives.Maps;
 using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Health;
+using Quorate.Runtime.Joining;
 using Quorate.Runtime.Membership;
 using Quorate.Wire;
 
@@ -32,7 +35,31 @@ public class ReleasedTextsTests
     }
 
     [Fact]
-    public void The_refusal_of_a_login_keeps_its_ending() => Assert.EndsWith("password is wrong", ClosingReasons.WrongUser);
+    public void The_refusal_of_a_login_keeps_its_ending()
+    {
+        Assert.EndsWith("password is wrong", ClosingReasons.WrongUser);
+        Assert.True(RefusalTexts.NotAllowed(ClosingReasons.WrongUser + ": ann").IsWrongLogin);
+        Assert.False(RefusalTexts.NotAllowed("user ann does not have permission to read map \"password is wrong: ann\"").IsWrongLogin);
+    }
+
+    [Fact]
+    public void The_causes_in_a_status_keep_their_texts()
+    {
+        Assert.Equal("the locks of the old cluster to time out", Readiness.OldLocks);
+        Assert.Equal("the locks of the other cluster to time out", OtherClusters.Locks);
+        Assert.Equal("the first answers of the listed members", OtherClusters.FirstAnswers);
+        Assert.Equal("the disk of member 2 is slow", StatusTexts.SlowDisk(2));
+    }
+
+    [Theory, InlineData("protocol raft", false), InlineData("protocol raft and large requests", true)]
+    public void The_kind_of_an_instance_keeps_its_text(string text, bool hasLargeRequests)
+    {
+        var kind = InstanceKind.Of("raft", hasLargeRequests);
+        Assert.Equal((text, kind), (kind.ToString(), InstanceKind.Parse(text)));
+        Assert.True(kind.Fits(InstanceKind.Of("raft", false)));
+        Assert.False(kind.Fits(InstanceKind.Of("zab", false)));
+        Assert.Equal(hasLargeRequests, kind.Fits(InstanceKind.Of("raft", true)));
+    }
 
     [Fact]
     public void The_refusal_of_a_key_family_keeps_its_text()

@@ -4,6 +4,18 @@ using Quorate.Wire;
 
 namespace Quorate.Runtime.Health;
 
+/// <summary>The problems of a group that have a remedy of their own.</summary>
+[Flags]
+internal enum GroupProblems
+{
+    None = 0,
+    ClosedReplica = 1,
+    Emptied = 2,
+    FewCopies = 4,
+    NoLeader = 8,
+    LostQuorum = 16,
+}
+
 /// <summary>The redundancy of one group, as one member sees it (partitions.md §9.2).</summary>
 /// <param name="MayFail">How many members may fail without harm to the group; -1 if a partition does not serve.</param>
 /// <param name="UnsafeToStopReason">Why this member must not be stopped now, or an empty string.</param>
@@ -12,6 +24,9 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
 {
     /// <summary>Gets the partitions. There are none in a gossip group, or while the group is being created or deleted.</summary>
     public IReadOnlyList<PartitionHealth> Partitions { get; private init; } = [];
+
+    /// <summary>Gets the kinds of the problems that <see cref="Trouble"/> describes.</summary>
+    public GroupProblems Problems { get; private init; }
 
     public static GroupHealth Of(Member member, GroupRow row)
     {
@@ -37,7 +52,9 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
             : "";
         string lag = behind.Length == 0 ? "" : $"{ListFormat.Members(behind)} {(behind.Length == 1 ? "has" : "have")} not caught up";
         string closed = gossip?.CloseReasonOf(row.Name) is { } reason ? $"the group is closed on this member: {reason}" : "";
-        return new GroupHealth(row, Math.Max(0, current.Length - 1), needed, Joined([row.Trouble, lag, closed]));
+        return new GroupHealth(row, Math.Max(0, current.Length - 1), needed, row.Trouble)
+            .With(GroupProblems.None, lag)
+            .With(GroupProblems.ClosedReplica, closed);
     }
 
     private static GroupHealth OfPartitions(Member member, GroupRow row)
@@ -48,28 +65,20 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
         int[] emptied = member.Health.Emptied.Of(row);
         string loss =
             emptied.Length == 0 ? "" : $"{ListFormat.Partitions(emptied, "was", "were")} emptied, because too many members restarted";
-        string trouble = Joined([
-            row.Trouble,
-            loss,
-            .. Leaderless(row, partitions),
-            .. MissingVoters(partitions),
-            .. MissingCopies(row, partitions, member.Sessions.Configuration),
-        ]);
-        return new GroupHealth(row, partitions.Select(static p => p.MayFail).DefaultIfEmpty(int.MaxValue).Min(), needed, trouble)
-        {
-            Partitions = partitions,
-        };
+        int[] leaderless = Numbers(partitions, static p => !p.HasLeader);
+        bool hasClosed = partitions.Any(static p => p.Replicas.Any(static r => r.Condition == ReplicaCondition.Closed));
+        int mayFail = partitions.Select(static p => p.MayFail).DefaultIfEmpty(int.MaxValue).Min();
+        return new GroupHealth(row, mayFail, needed, row.Trouble) { Partitions = partitions }
+            .With(GroupProblems.Emptied, loss)
+            .With(GroupProblems.NoLeader, leaderless.Length == 0 ? "" : $"{ListFormat.Partitions(leaderless, "has", "have")} no leader")
+            .With(GroupProblems.LostQuorum, StalledPartitions.OfLostQuorums(row, partitions))
+            .With(hasClosed ? GroupProblems.ClosedReplica : GroupProblems.None, Joined(MissingVoters(partitions)))
+            .With(GroupProblems.FewCopies, Joined(MissingCopies(row, partitions, member.Sessions.Configuration)));
     }
 
-    private static IEnumerable<string> Leaderless(GroupRow row, PartitionHealth[] partitions)
-    {
-        if (Numbers(partitions, static p => !p.HasLeader) is { Length: > 0 } leaderless)
-            yield return $"{ListFormat.Partitions(leaderless, "has", "have")} no leader";
-        // The root's leader writes the same sentence into the catalog.
-        var lost = StalledPartitions.OfLostQuorums(row, partitions);
-        if (!row.Trouble.Contains(lost, StringComparison.Ordinal))
-            yield return lost;
-    }
+    /// <summary>Adds a problem unless its text is empty. A sentence that the catalog already has is not repeated.</summary>
+    private GroupHealth With(GroupProblems kind, string text) =>
+        text.Length == 0 ? this : this with { Problems = Problems | kind, Trouble = Joined(Trouble.Split("; ").Union([text])) };
 
     /// <summary>Names each missing voter once. Without a leader every replica is behind, which is not worth saying.</summary>
     private static IEnumerable<string> MissingVoters(PartitionHealth[] partitions) =>

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Quorate.Runtime.Health;
 
 namespace Quorate;
 
@@ -55,4 +56,7 @@ public sealed record GroupStatus
     /// its data.
     /// </remarks>
     public string Trouble { get; init; } = "";
+
+    /// <summary>Gets the kinds of <see cref="Trouble"/>. They are not part of the JSON.</summary>
+    internal GroupProblems Problems { get; init; }
 }

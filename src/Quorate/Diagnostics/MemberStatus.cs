@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
+using Quorate.Hosting;
 using Quorate.Http;
 
 namespace Quorate;
@@ -123,6 +124,20 @@ public sealed record MemberStatus
     {
         get => _resourceWarnings ?? [];
         init => _resourceWarnings = value;
+    }
+
+    /// <summary>
+    /// Gets the problems whose texts are <see cref="MembershipWarnings"/> and <see cref="ResourceWarnings"/>. They are not part of the JSON.
+    /// </summary>
+    internal IReadOnlyList<HealthProblem> Warnings
+    {
+        get => field ?? [];
+        init
+        {
+            field = value;
+            _membershipWarnings = [.. value.Where(static p => p.IsMembershipWarning).Select(static p => p.Text)];
+            _resourceWarnings = [.. value.Where(static p => !p.IsMembershipWarning).Select(static p => p.Text)];
+        }
     }
 
     private readonly IReadOnlyList<string>? _clockWarnings;

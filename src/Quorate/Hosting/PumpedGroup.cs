@@ -151,7 +151,7 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource
             UptimeSeconds = _runner.UptimeSeconds,
             Version = QuorateVersion.Text,
             ClusterConflict = member.ClusterConflict,
-            MembershipWarnings = [.. member.MembershipWarnings()],
+            Warnings = [.. HealthProblem.Of(ProblemKind.Membership, member.MembershipWarnings())],
             Members = [],
         };
     }

@@ -321,7 +321,9 @@ public sealed partial class QuorateMember : IServed
             (member, answer) =>
             {
                 if (member.Status.OrdersRequests)
-                    answer(ChangeError.Refused($"there is no leader with the protocol {Options.Protocol}, so leadership cannot be transferred"));
+                    answer(
+                        ChangeError.Refused($"there is no leader with the protocol {Options.Protocol}, so leadership cannot be transferred")
+                    );
                 else if (NoLeaderReason(member) is { } nobody)
                     answer(new(ChangeFailure.NotLeader, nobody));
                 else if (member.Host is null || member.Status.Role != Kernel.Role.Leader)
@@ -475,7 +477,6 @@ public sealed partial class QuorateMember : IServed
             DataBytes = _tree.DataBytes,
             DefaultGroupBytes = GroupUsage.OfDefault(member).Bytes,
             HistoryConflicts = member.History.DescribeWithPeers(),
-            ResourceWarnings = [.. ResourceWarnings.Of(member, _clock.Now.WallMillis)],
             CertificateExpiry = _runner.Certificates.MinBy(static c => c.Until)?.Until,
             Storage = Options.Storage,
             LowSpace = formed && sessions.LowSpace,
@@ -495,12 +496,13 @@ public sealed partial class QuorateMember : IServed
             WaitingFor = member.Health.Readiness.WaitingFor,
             QuorumLoss = member.Health.Quorum.Loss,
             ClusterConflict = member.ClusterConflict,
-            MembershipWarnings =
+            Warnings =
             [
-                .. member
-                    .MembershipWarnings()
-                    .Concat([member.Health.Quorum.Absence, member.Store.OtherLevel, RegistrationError, SettingsMap?.StatusWarning])
-                    .OfType<string>(),
+                .. HealthProblem.Of(ProblemKind.Membership, [.. member.MembershipWarnings(), member.Health.Quorum.Absence]),
+                .. HealthProblem.Of(ProblemKind.StorageLevel, [member.Store.OtherLevel]),
+                .. HealthProblem.Of(ProblemKind.Registration, [RegistrationError]),
+                .. HealthProblem.Of(ProblemKind.RejectedSettings, [SettingsMap?.StatusWarning]),
+                .. ResourceWarnings.Of(member, _clock.Now.WallMillis),
             ],
             ClusterMayFail = health.MayFail,
             SafeToStop = health.IsSafeToStop,

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Quorate.Hosting;
 using Quorate.Runtime.Health;
-using Quorate.Runtime.Membership;
 
 namespace Quorate.Http;
 
@@ -81,9 +80,9 @@ internal static class ClusterSummary
             return $"{(s.Protocol == Runtime.Registers.RegisterMember.Protocol ? "no quorum" : "no leader")}: {reason}{found}{damage}";
         if (tooFew)
             return $"this member is not serving: {Needed(s)}{found}{damage}";
-        if (s.WaitingFor == Runtime.Health.Readiness.OldLocks)
+        if (StatusTexts.WaitOf(s) == StatusWait.OldLocks)
             return $"the cluster was restored or recovered, and waits for {s.WaitingFor}: do not restart this member{found}{damage}";
-        if (s.WaitingFor is OtherClusters.Locks or OtherClusters.FirstAnswers)
+        if (StatusTexts.WaitOf(s) is StatusWait.OtherClusterLocks or StatusWait.FirstAnswers)
             return $"this member is not serving yet: it waits for {s.WaitingFor}{found}{damage}";
         if (s is { Role: "standalone", Commit: var commit } && commit <= s.Applied)
             return $"this member is not serving yet: it is replaying its log{damage}";
@@ -95,8 +94,7 @@ internal static class ClusterSummary
     }
 
     private static bool LagsWithSlowDisk(MemberStatus s) =>
-        s.Members.Any(m => m.Id == s.Id && m.Lags == true)
-        && s.ResourceWarnings.Any(w => w.Contains($"member {Text(s.Id)} {ResourceWarnings.Slow}", StringComparison.Ordinal));
+        s.Members.Any(m => m.Id == s.Id && m.Lags == true) && StatusTexts.HasSlowDisk(s);
 
     /// <summary>Explains why there is no leader. It mentions an election only if nothing is known that could prevent one.</summary>
     private static string? NoLeader(MemberStatus s, bool tooFew)

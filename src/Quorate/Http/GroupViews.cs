@@ -36,6 +36,7 @@ internal static class GroupViews
             Protocol = group.Row.Protocol,
             Partitions = group.Row.PartitionCount,
             Trouble = RefusalTexts.RewordTrouble(group.Trouble),
+            Problems = group.Problems,
             DataBytes = GroupUsage.Of(member, group).Bytes,
             State = GroupJson.NameOf(
                 group.Row.State switch

@@ -1,3 +1,5 @@
+using Quorate.Http.Overview;
+
 namespace Quorate.Cli.Tests.Http;
 
 /// <summary>Tests what the status of real members says after an operator's mistake.</summary>
@@ -105,6 +107,8 @@ public sealed class OperatorMistakeTests
         cluster.Start(options);
 
         await cluster.WaitForStatusAsync(1, static s => s is { Serving: true, Level: "warning" } && s.Summary.Contains("set storage=disk"));
+        var snapshot = new StatusSnapshot(default, await cluster[1].StatusAsync(), []);
+        Assert.Contains("storage level memory", AdviceTable.Of(snapshot).Headline?.Text);
     }
 
     [Fact]

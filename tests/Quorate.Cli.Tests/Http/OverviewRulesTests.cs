@@ -1,4 +1,6 @@
+using System.Text.Json;
 using Quorate.Hosting;
+using Quorate.Http;
 using Quorate.Http.Overview;
 using Quorate.Kernel;
 using Quorate.Runtime.Health;
@@ -57,7 +59,10 @@ public class OverviewRulesTests
         ["not-serving"] = s_healthy with { Serving = false, Leader = 0 },
         ["data-lost"] = s_healthy with { Serving = false, Leader = 0, QuorumLoss = "the quorum is permanently lost" },
         ["two-clusters"] = s_healthy with { ClusterConflict = "two clusters answer in one member list" },
-        ["membership"] = s_healthy with { MembershipWarnings = ["member 4 is waiting to join"] },
+        ["membership"] = WithWarning(ProblemKind.Membership),
+        ["storage-level"] = WithWarning(ProblemKind.StorageLevel),
+        ["registration"] = WithWarning(ProblemKind.Registration),
+        ["rejected-settings"] = WithWarning(ProblemKind.RejectedSettings),
         ["restored"] = s_healthy with { Serving = false, WaitingFor = Readiness.OldLocks },
         ["missing"] = WithThird(View(3, "no answer")),
         ["lag"] = WithThird(View(3) with { Lags = true, Behind = 7 }),
@@ -81,7 +86,7 @@ public class OverviewRulesTests
     public void Every_problem_of_the_summary_has_advice(string kind)
     {
         Assert.NotEqual("ok", s_problems[kind].Level);
-        Assert.Equal(kind, Assert.Single(ClusterAdvice.Of(Snapshot(s_problems[kind]))).Kind);
+        Assert.Equal(kind, Assert.Single(AdviceOf(Snapshot(s_problems[kind]))).Kind);
     }
 
     [Theory]
@@ -90,15 +95,39 @@ public class OverviewRulesTests
     public void The_advice_for_a_missing_member_follows_the_kind_of_failure(string kind, string text, string headline, string remedy)
     {
         var status = WithThird(View(3, text) with { DisconnectKind = Enum.Parse<CloseKind>(kind) });
-        var advice = ClusterAdvice.Of(Snapshot(status));
-        Assert.StartsWith(headline, Headline.Of(status, advice)!.Text);
+        var (advice, first) = AdviceTable.Of(Snapshot(status));
+        Assert.StartsWith(headline, first!.Text);
         Assert.Contains(advice[0].Steps, step => step.Text.Contains(remedy, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Every_kind_of_problem_has_an_example_with_its_own_advice()
+    {
+        var kinds = s_problems.Values.Select(status => Assert.Single(Snapshot(status).Problems).Kind);
+        Assert.Equal(Enum.GetValues<ProblemKind>(), kinds.Append(ProblemKind.BackupOverdue).Order()); // that one has a test below
+    }
+
+    [Fact]
+    public void The_advice_for_a_group_follows_its_problems_and_not_its_name()
+    {
+        var status = WithGroups(1, "run `quorate recover --data DIR --group closed-and-emptied`");
+        Assert.Single(AdviceOf(Snapshot(status))[0].Steps);
+        status = status with { Groups = [status.Groups[0] with { Problems = GroupProblems.LostQuorum }] };
+        Assert.Equal([null, "quorate recover --data DIR --group NAME"], AdviceOf(Snapshot(status))[0].Steps.Select(step => step.Command));
+    }
+
+    [Theory, MemberData(nameof(Kinds))]
+    public void The_summary_needs_only_the_released_JSON(string kind)
+    {
+        var read = JsonSerializer.Deserialize(Snapshot(s_problems[kind]).Json, ApiJson.Default.MemberStatus)!;
+        Assert.Empty(read.Warnings);
+        Assert.Equal((s_problems[kind].Level, s_problems[kind].Summary), (read.Level, read.Summary));
     }
 
     [Fact]
     public void A_healthy_cluster_has_no_advice_and_no_events()
     {
-        Assert.Empty(ClusterAdvice.Of(Snapshot(s_healthy)));
+        Assert.Empty(AdviceOf(Snapshot(s_healthy)));
         Assert.Empty(Events(WithGroups(2), WithGroups(2)));
     }
 
@@ -106,7 +135,7 @@ public class OverviewRulesTests
     [InlineData("caspaxos", "disk", false)]
     public void Recovery_is_the_last_step_and_only_where_it_works(string protocol, string storage, bool isOffered)
     {
-        var steps = Assert.Single(ClusterAdvice.Of(Snapshot(s_alone with { Protocol = protocol, Storage = storage }))).Steps;
+        var steps = Assert.Single(AdviceOf(Snapshot(s_alone with { Protocol = protocol, Storage = storage }))).Steps;
         Assert.All(steps.SkipLast(1), step => Assert.Null(step.Command));
         Assert.Equal(isOffered ? "quorate recover --data DIR" : null, steps[^1].Command);
     }
@@ -114,8 +143,8 @@ public class OverviewRulesTests
     [Theory, InlineData(0, 0), InlineData(1, 1)]
     public void A_backup_is_overdue_after_two_intervals_and_the_grace_period(int late, int advice)
     {
-        var report = new BackupReport("ok", Now - 2_000 - ResourceAdvice.BackupGraceMillis - late, 1_000);
-        Assert.Equal(advice, ClusterAdvice.Of(Snapshot(s_healthy, new(2) { Backup = report })).Count);
+        var report = new BackupReport("ok", Now - 2_000 - ClusterProblems.BackupGraceMillis - late, 1_000);
+        Assert.Equal(advice, AdviceOf(Snapshot(s_healthy, new(2) { Backup = report })).Count);
     }
 
     [Fact]
@@ -189,7 +218,11 @@ public class OverviewRulesTests
 
     private static MemberStatus WithThird(MemberView third) => s_healthy with { Members = [View(1), View(2), third] };
 
-    private static MemberStatus WithLoad(MeasuredLoad load) => s_healthy with { ResourceWarnings = [.. ResourceWarnings.Of(2, load, 0)] };
+    private static IReadOnlyList<Advice> AdviceOf(StatusSnapshot snapshot) => AdviceTable.Of(snapshot).Advice;
+
+    private static MemberStatus WithWarning(ProblemKind kind) => s_healthy with { Warnings = [new(kind, "any text", 2)] };
+
+    private static MemberStatus WithLoad(MeasuredLoad load) => s_healthy with { Warnings = [.. ResourceWarnings.Of(2, load, 0)] };
 
     private static MemberStatus WithGroups(int count, string trouble = "") =>
         s_healthy with

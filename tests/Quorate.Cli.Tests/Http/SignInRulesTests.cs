@@ -228,7 +228,7 @@ public sealed class SignInRulesTests : IDisposable
     [InlineData("user ann does not have permission to read map \"password is wrong: ann\"", 403)]
     public async Task A_login_that_another_member_refuses_is_not_a_missing_permission(string refusal, int code)
     {
-        var route = new HttpRoute("/api/primitives", new DataRequestRunner(1).Wrap(_ => throw new QuorateNotAllowedException(refusal)));
+        var route = new HttpRoute("/api/primitives", new DataRequestRunner(1).Wrap(_ => throw RefusalTexts.NotAllowed(refusal)));
         Assert.Equal(code, await PostAsync(route, context => context.Features.Set(HttpCaller.For(UserOf("ann")))));
     }
 

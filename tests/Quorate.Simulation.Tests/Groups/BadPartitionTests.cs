@@ -1,3 +1,4 @@
+using Quorate.Runtime.Health;
 using Quorate.Simulation.Groups;
 using Xunit.Abstractions;
 
@@ -39,6 +40,7 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
         string trouble = $"partition {bad} is closed at member {member.Number}: the rule {GroupCluster.Planted} is broken";
         cluster.Break(member, bad);
         cluster.Until(() => cluster.Group!.Trouble.StartsWith(trouble, StringComparison.Ordinal), trouble);
+        Assert.True(GroupHealth.Of(member.Member, cluster.Group!).Problems.HasFlag(GroupProblems.ClosedReplica));
         Restart(); // the same records violate the invariant again
         cluster.Until(() => member.Member.Groups!.FindClosed(bad) is not null, "the partition is closed again");
         cluster.AwaitWrites(Writes);

@@ -31,6 +31,7 @@ public class RedundancyTests
         var cluster = Formed(3, "raft", GroupRow.Disk, replicas);
         var byDefault = cluster.Group! with { Replicas = 0 };
         Assert.All(cluster.Members, m => Assert.Equal(("", trouble), (TroubleAt(m), GroupHealth.Of(m.Member, byDefault).Trouble)));
+        Assert.Equal(GroupProblems.FewCopies, GroupHealth.Of(cluster[1].Member, byDefault).Problems);
     }
 
     [Fact]
@@ -61,6 +62,8 @@ public class RedundancyTests
             "all members report the loss"
         );
         cluster.Until(() => cluster.Group!.Trouble.Contains(lost, StringComparison.Ordinal), "the catalog reports the loss");
+        Assert.Equal(GroupProblems.NoLeader | GroupProblems.LostQuorum, HealthAt(holders[2]).Groups[0].Problems);
+        Assert.All(cluster.Members, static m => Assert.Distinct(TroubleAt(m).Split("; ")));
         Assert.All(cluster.Members, static m => Assert.Equal(-1, HealthAt(m).MayFail));
         Assert.False(HealthAt(holders[2]).IsSafeToStop); // this member has the last copy
         cluster.Until(

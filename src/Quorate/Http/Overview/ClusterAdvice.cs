@@ -1,5 +1,4 @@
-using Quorate.Runtime.Health;
-using Quorate.Runtime.Membership;
+using Quorate.Hosting;
 using static Quorate.Http.ClusterSummary;
 
 namespace Quorate.Http.Overview;
@@ -10,38 +9,11 @@ internal static class ClusterAdvice
     private const string Problems = "run/troubleshooting.md#cluster-problems";
     private const string LostMachines = "run/operations.md#lost-machines";
 
-    /// <summary>Lists the advice, errors first.</summary>
-    public static IReadOnlyList<Advice> Of(StatusSnapshot snapshot)
-    {
-        var s = snapshot.Status;
-        if (s.Role == "removed")
-            return [Removed(s)];
-        return [.. OfAvailability(snapshot).Concat(ResourceAdvice.Of(snapshot)).OrderBy(static advice => advice.Level != Error)];
-    }
-
     /// <summary>Returns a command that is sent to this member.</summary>
     public static string Command(MemberStatus s, string arguments) =>
         $"quorate {arguments} --http {(s.Members.FirstOrDefault(m => m.Id == s.Id)?.Http is { Length: > 0 } http ? http : "HOST:PORT")}";
 
-    private static IEnumerable<Advice> OfAvailability(StatusSnapshot snapshot)
-    {
-        var s = snapshot.Status;
-        MemberView[] missing = [.. s.Members.Where(static m => !m.Linked)];
-        if (s.Role == "forming")
-            return [s.MembershipWarnings.Count > 0 ? Membership(s) : Forming(missing)];
-        var absent = missing.Select(m => Missing(s, m)).Concat(s.MembershipWarnings.Count > 0 ? [Membership(s)] : []);
-        if (s.HistoryConflicts.Count > 0)
-            return absent.Prepend(HistoryConflict(s)).Concat(s.Serving ? OfReplicas(s).Concat(GroupAdvice.Of(s)) : []);
-        if (s.ClusterConflict.Length > 0)
-            return [Conflict(s)];
-        if (s.QuorumLoss.Length > 0)
-            return [DataLost(s)];
-        if (snapshot.SpareVoters < 0)
-            return [NoQuorum(s, missing)];
-        return s.Serving ? absent.Concat(OfReplicas(s)).Concat(GroupAdvice.Of(s)) : absent.Prepend(NotServing(s, missing));
-    }
-
-    private static Advice Removed(MemberStatus s) =>
+    public static Advice Removed(MemberStatus s) =>
         new(
             "removed",
             Error,
@@ -58,7 +30,7 @@ internal static class ClusterAdvice
             ]
         );
 
-    private static Advice HistoryConflict(MemberStatus s) =>
+    public static Advice HistoryConflict(MemberStatus s) =>
         new(
             "history-conflict",
             Error,
@@ -70,7 +42,7 @@ internal static class ClusterAdvice
             ]
         );
 
-    private static Advice Forming(MemberView[] missing) =>
+    public static Advice Forming(MemberStatus s) =>
         new(
             "forming",
             Warning,
@@ -78,7 +50,7 @@ internal static class ClusterAdvice
             Problems,
             [
                 new("A new cluster forms only when all of its members are connected."),
-                .. Reconnect(missing),
+                .. Reconnect(s.Members),
                 new("Give all members the same member list and protocol. The log names a setting that differs."),
                 new(
                     "If the cluster existed before, this member has started without its data. Check its --data setting, and do not empty the "
@@ -87,7 +59,7 @@ internal static class ClusterAdvice
             ]
         );
 
-    private static Advice Conflict(MemberStatus s) =>
+    public static Advice Conflict(MemberStatus s) =>
         new(
             "two-clusters",
             s.Serving ? Warning : Error,
@@ -99,16 +71,16 @@ internal static class ClusterAdvice
             ]
         );
 
-    private static Advice Membership(MemberStatus s) =>
+    public static Advice Membership(MemberStatus s) =>
         new(
             "membership",
             Warning,
             "A member has a problem with its connections or settings",
             Problems,
-            [.. s.MembershipWarnings.Select(static warning => new AdviceStep($"{Capitalize(warning)}."))]
+            [.. s.Warnings.Where(static p => p.Kind == ProblemKind.Membership).Select(static p => new AdviceStep($"{Capitalize(p.Text)}."))]
         );
 
-    private static Advice DataLost(MemberStatus s) =>
+    public static Advice DataLost(MemberStatus s) =>
         new(
             "data-lost",
             Error,
@@ -117,14 +89,14 @@ internal static class ClusterAdvice
             [new("Do not empty any data directory. If a member's old disk still exists, start that member with it."), LastResort(s)]
         );
 
-    private static Advice NoQuorum(MemberStatus s, MemberView[] missing) =>
+    public static Advice NoQuorum(MemberStatus s) =>
         new(
             "no-quorum",
             Error,
             $"No quorum: this member reaches {s.Members.Count(m => m.Voter && m.Linked)} of {s.Members.Count(m => m.Voter)} voters",
             LostMachines,
             [
-                .. Reconnect(missing),
+                .. Reconnect(s.Members),
                 new(
                     "If the missing members are running and serve clients, this member is cut off from them. Repair the network, and do not "
                         + "recover anything. Service resumes automatically when a quorum is connected."
@@ -159,7 +131,7 @@ internal static class ClusterAdvice
             ),
         };
 
-    private static Advice Missing(MemberStatus s, MemberView m)
+    public static Advice Missing(MemberStatus s, MemberView m)
     {
         List<AdviceStep> steps = [.. Reconnect([m])];
         if ((s.ClusterMayFail ?? s.MayFail) <= 0)
@@ -190,8 +162,9 @@ internal static class ClusterAdvice
             "quorate members approve --http HOST:PORT LINE"
         );
 
-    private static IEnumerable<AdviceStep> Reconnect(MemberView[] missing) =>
-        missing
+    private static IEnumerable<AdviceStep> Reconnect(IEnumerable<MemberView> members) =>
+        members
+            .Where(static m => !m.Linked)
             .GroupBy(static m => RemedyFor(m.DisconnectKind))
             .Select(same => new AdviceStep(
                 $"{Capitalize(JoinWithAnd([.. same.Select(m => $"member {m.Id} at {m.Address}")]))}: {same.Key}"
@@ -215,21 +188,19 @@ internal static class ClusterAdvice
             _ => "check that the process is running and reachable. If it has stopped, start it with its usual command.",
         };
 
-    private static Advice NotServing(MemberStatus s, MemberView[] missing)
+    public static Advice NotServing(MemberStatus s)
     {
-        if (s.WaitingFor == Readiness.OldLocks)
-            return OldLocks();
         string wait =
             IsRingAlone(s) ? "The members are forming a new ring, which usually takes a few seconds."
             : s.Change.Length > 0 ? $"{Capitalize(s.Change)}."
-            : s.WaitingFor == OtherClusters.Locks ? $"The member waits for {s.WaitingFor}, which takes 40 s by default."
+            : StatusTexts.WaitOf(s) == StatusWait.OtherClusterLocks ? $"The member waits for {s.WaitingFor}, which takes 40 s by default."
             : s.Leader == 0 && s.WithoutVote.Count > 0
                 ? "Members that came back without their data cannot vote. Do not empty any data directory."
             : s.Leader == 0 && s.Damaged > 0
                 ? "Damaged entries can prevent a leader. Start all members, so that one with an intact log leads."
             : s.Leader == 0 ? "Enough voters are connected. An election usually takes a few seconds."
             : "The member serves again when it has caught up with a leader that has a quorum. Clients can use the other members meanwhile.";
-        string check = missing.Length > 0 ? "bring back the missing members, and check" : "check";
+        string check = s.Members.Any(static m => !m.Linked) ? "bring back the missing members, and check" : "check";
         return new Advice(
             "not-serving",
             Error,
@@ -245,7 +216,7 @@ internal static class ClusterAdvice
         );
     }
 
-    private static Advice OldLocks() =>
+    public static Advice OldLocks() =>
         new(
             "restored",
             Warning,
@@ -254,46 +225,63 @@ internal static class ClusterAdvice
             [new("Wait, and do not restart this member. Clients are admitted when the old locks have timed out, after 40 s by default.")]
         );
 
-    private static IEnumerable<Advice> OfReplicas(MemberStatus s)
-    {
-        foreach (var m in s.Members.Where(static m => m is { Linked: true, Lags: true }))
-        {
-            yield return new Advice(
-                "lag",
-                Warning,
-                $"Member {m.Id} is behind",
-                Problems,
-                [
-                    new("A member catches up automatically. Do not stop another member meanwhile."),
-                    new("If the lag grows, check its disk, processor and network. Its log names the cause of a stalled event loop."),
-                ]
-            );
-        }
-        foreach (int id in s.WithoutVote)
-        {
-            yield return new Advice(
-                "without-vote",
-                Warning,
-                $"Member {id} restarted without its data",
-                LostMachines,
-                [
-                    s.Protocol == "pbft"
-                        ? Replace(id)
-                        : new("It copies the data from the leader, and then regains its vote automatically."),
-                    new("Until then, do not stop another member or empty its data directory."),
-                ]
-            );
-        }
-        if (s.WaitingFor.Length == 0)
-            yield break;
-        yield return s.WaitingFor == Readiness.OldLocks
-            ? OldLocks()
-            : new Advice(
-                "not-ready",
-                Warning,
-                "This member is still catching up",
-                "run/operations.md#when-a-member-is-ready",
-                [new($"It is waiting for {s.WaitingFor}. In a rolling restart, do not stop the next member yet.")]
-            );
-    }
+    public static Advice Lag(int id) =>
+        new(
+            "lag",
+            Warning,
+            $"Member {id} is behind",
+            Problems,
+            [
+                new("A member catches up automatically. Do not stop another member meanwhile."),
+                new("If the lag grows, check its disk, processor and network. Its log names the cause of a stalled event loop."),
+            ]
+        );
+
+    public static Advice WithoutVote(MemberStatus s, int id) =>
+        new(
+            "without-vote",
+            Warning,
+            $"Member {id} restarted without its data",
+            LostMachines,
+            [
+                s.Protocol == "pbft" ? Replace(id) : new("It copies the data from the leader, and then regains its vote automatically."),
+                new("Until then, do not stop another member or empty its data directory."),
+            ]
+        );
+
+    public static Advice NotReady(MemberStatus s) =>
+        new(
+            "not-ready",
+            Warning,
+            "This member is still catching up",
+            "run/operations.md#when-a-member-is-ready",
+            [new($"It is waiting for {s.WaitingFor}. In a rolling restart, do not stop the next member yet.")]
+        );
+
+    public static Advice OtherLevel(MemberStatus s, string warning) =>
+        new(
+            "storage-level",
+            Warning,
+            $"This member uses storage level {s.Storage}, and ignores its data of another level",
+            "build/groups.md#storage-levels",
+            [new($"The directory {warning}.")]
+        );
+
+    public static Advice Registration(string error) =>
+        new(
+            "registration",
+            Warning,
+            "This member runs alone, although a cluster is configured",
+            "build/embedding.md#configuration",
+            [new(error)]
+        );
+
+    public static Advice RejectedSettings() =>
+        new(
+            "rejected-settings",
+            Warning,
+            "The application has rejected a change of its settings map",
+            "build/aspnetcore.md#validation",
+            [new("The application's log gives the reason. Correct the entry, or undo the change.")]
+        );
 }

@@ -7,16 +7,7 @@ internal sealed record Headline(string Text, string NextStep)
 {
     private const int MaxNamedMembers = 3;
 
-    /// <summary>Returns null if there is no advice.</summary>
-    public static Headline? Of(MemberStatus s, IReadOnlyList<Advice> advice) =>
-        advice switch
-        {
-            [] => null,
-            [{ Kind: "missing" }, ..] => Missing(s),
-            [var first, ..] => new(TextOf(first), NextStepOf(first.Kind)),
-        };
-
-    private static Headline Missing(MemberStatus s)
+    public static Headline OfMissing(MemberStatus s)
     {
         MemberView[] missing = [.. s.Members.Where(static m => !m.Linked)];
         bool isDown = missing.All(static m => m.DisconnectKind == CloseKind.Refused);
@@ -36,31 +27,4 @@ internal sealed record Headline(string Text, string NextStep)
             isDown ? $"Start {them} again." : $"Check the process and the network to bring {them} back."
         );
     }
-
-    /// <summary>Some titles are whole warnings, with paths and measurements.</summary>
-    private static string TextOf(Advice advice) =>
-        advice.Kind switch
-        {
-            "disk-low" => "A disk is nearly full.",
-            "disk-slow" => "A disk is slow.",
-            "certificate" => "A certificate needs attention.",
-            _ => advice.Title + ".",
-        };
-
-    private static string NextStepOf(string kind) =>
-        kind switch
-        {
-            "removed" => "Stop it, or add it again.",
-            "history-conflict" or "two-clusters" or "data-lost" => "Keep all data directories, and follow the steps below.",
-            "forming" => "Start all members with the same member list.",
-            "no-quorum" => "Bring back the missing members.",
-            "not-serving" or "not-ready" or "restored" or "lag" or "without-vote" => "Wait, and do not stop another member.",
-            "disk-full" or "disk-low" => "Free space on the disk.",
-            "disk-slow" => "Stop other programs that use it.",
-            "damaged" => "Start all members, so that they can repair the log.",
-            "memory" => "Delete data, or raise the budget.",
-            "certificate" => "Renew it.",
-            "backup-failed" or "backup-overdue" => "Check the backup directory and the member's log.",
-            _ => "Follow the steps below.",
-        };
 }

@@ -55,7 +55,7 @@ internal sealed class OverviewApi(IServed member)
             var samples = _history.Samples.Read(firstSample);
             var events = _history.Events.Read(firstEvent);
             int? spare = snapshot.SpareVoters;
-            var advice = ClusterAdvice.Of(snapshot);
+            var (advice, headline) = AdviceTable.Of(snapshot);
             var page = new OverviewPage(
                 BootClock.Now().WallMillis,
                 $"{_history.Run}-{samples.Next}-{events.Next}",
@@ -66,7 +66,7 @@ internal sealed class OverviewApi(IServed member)
                 samples.Items,
                 events.Items,
                 snapshot.BackupMillis > 0 ? snapshot.BackupMillis : null,
-                Headline.Of(snapshot.Status, advice)
+                headline
             );
             byte[] json = JsonSerializer.SerializeToUtf8Bytes(page, OverviewJson.Default.OverviewPage);
             return Reply.BytesAsync(context, 200, json, "application/json");

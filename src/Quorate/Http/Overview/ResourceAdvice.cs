@@ -1,4 +1,3 @@
-using Quorate.Hosting;
 using static Quorate.Http.ClusterSummary;
 
 namespace Quorate.Http.Overview;
@@ -6,9 +5,6 @@ namespace Quorate.Http.Overview;
 /// <summary>Explains what to do about disks, memory, certificates and backups.</summary>
 internal static class ResourceAdvice
 {
-    /// <summary>A member may wait two minutes after its start before it takes a backup that is due.</summary>
-    internal const long BackupGraceMillis = 120_000;
-
     private const string DiskSpace = "run/operations.md#disk-space";
     private const string Backups = "run/backup.md#scheduled-backups";
 
@@ -17,38 +13,29 @@ internal static class ResourceAdvice
         "df -h DIR"
     );
 
-    public static IEnumerable<Advice> Of(StatusSnapshot snapshot) =>
-        [
-            .. OfDisks(snapshot.Status),
-            .. OfMemory(snapshot),
-            .. snapshot
-                .Status.ResourceWarnings.Where(static warning => !warning.StartsWith(ResourceWarnings.Backup, StringComparison.Ordinal))
-                .Select(warning => OfWarning(snapshot.Status, warning)),
-            .. OfBackups(snapshot),
-            .. snapshot.Status.ClockWarnings.Select(OfClock),
-        ];
+    private static readonly AdviceStep s_manualBackup = new(
+        "Meanwhile, take a backup yourself.",
+        "quorate backup cluster.qbak --servers HOST:PORT"
+    );
 
-    private static IEnumerable<Advice> OfDisks(MemberStatus s)
+    public static Advice DiskFull(MemberStatus s, string full) =>
+        new(
+            "disk-full",
+            s.WritesRefused ? Error : Warning,
+            Capitalize(full),
+            DiskSpace,
+            [
+                s_freeSpace,
+                new(
+                    s.WritesRefused
+                        ? "Clients can still read and delete data. Writes resume when a quorum has free space."
+                        : "A member with a full disk falls behind. Do not stop another member until it has caught up."
+                ),
+            ]
+        );
+
+    public static Advice Damaged(MemberStatus s)
     {
-        if (FullDisks(s) is { } full)
-        {
-            yield return new Advice(
-                "disk-full",
-                s.WritesRefused ? Error : Warning,
-                Capitalize(full),
-                DiskSpace,
-                [
-                    s_freeSpace,
-                    new(
-                        s.WritesRefused
-                            ? "Clients can still read and delete data. Writes resume when a quorum has free space."
-                            : "A member with a full disk falls behind. Do not stop another member until it has caught up."
-                    ),
-                ]
-            );
-        }
-        if (s.Damaged == 0)
-            yield break;
         AdviceStep[] steps =
             s.Members.Count == 1
                 ? [new("No other member has a copy. Restore a backup into an empty directory.", "quorate restore FILE --data DIR")]
@@ -63,7 +50,7 @@ internal static class ResourceAdvice
                     IsLastResort: true
                 ),
             ];
-        yield return new Advice(
+        return new Advice(
             "damaged",
             s.Serving ? Warning : Error,
             "This member's log has damaged entries",
@@ -72,13 +59,11 @@ internal static class ResourceAdvice
         );
     }
 
-    private static IEnumerable<Advice> OfMemory(StatusSnapshot snapshot)
+    public static Advice MemoryBudget(StatusSnapshot snapshot)
     {
-        if (snapshot.Status.MemoryWarnings.Count == 0)
-            yield break;
         bool isFull = snapshot.Members.Any(static m => m.MemoryLevel == MemberDetails.FullMemory);
         string title = isFull ? "A memory budget is used up, so writes that add data are refused" : "A memory budget is nearly used up";
-        yield return new Advice(
+        return new Advice(
             "memory",
             isFull ? Error : Warning,
             title,
@@ -94,7 +79,7 @@ internal static class ResourceAdvice
         );
     }
 
-    private static Advice OfClock(string warning) =>
+    public static Advice Clock(string warning) =>
         new(
             "clock",
             Warning,
@@ -103,60 +88,47 @@ internal static class ResourceAdvice
             [new("Synchronize the clocks of all members, for example with NTP. No restart is needed.")]
         );
 
-    private static Advice OfWarning(MemberStatus s, string warning)
+    public static Advice DiskLow(string warning) => new("disk-low", Warning, Capitalize(warning), DiskSpace, [s_freeSpace]);
+
+    public static Advice Certificate(string warning) =>
+        new(
+            "certificate",
+            Warning,
+            Capitalize(warning),
+            "run/security.md#6-renew-certificates",
+            [new("Overwrite the certificate files with renewed ones. The member reloads them within two seconds, without a restart.")]
+        );
+
+    public static Advice DiskSlow(MemberStatus s, string warning)
     {
-        string title = Capitalize(warning);
-        if (warning.Contains(ResourceWarnings.NearlyFull, StringComparison.Ordinal))
-            return new Advice("disk-low", Warning, title, DiskSpace, [s_freeSpace]);
-        if (!warning.Contains(ResourceWarnings.Slow, StringComparison.Ordinal))
-        {
-            return new Advice(
-                "certificate",
-                Warning,
-                title,
-                "run/security.md#6-renew-certificates",
-                [new("Overwrite the certificate files with renewed ones. The member reloads them within two seconds, without a restart.")]
-            );
-        }
         List<AdviceStep> steps = [new("Stop other programs that use that disk, or move the data directory to a faster one.")];
         if (s.Members.Count > 1 && s.Protocol is "raft" or "zab" or "multi-paxos")
             steps.Add(new("If that member is the leader, let another one lead.", ClusterAdvice.Command(s, "transfer-leadership")));
-        return new Advice("disk-slow", Warning, title, "run/troubleshooting.md#cluster-problems", steps);
+        return new Advice("disk-slow", Warning, Capitalize(warning), "run/troubleshooting.md#cluster-problems", steps);
     }
 
-    private static IEnumerable<Advice> OfBackups(StatusSnapshot snapshot)
-    {
-        var s = snapshot.Status;
-        var manual = new AdviceStep("Meanwhile, take a backup yourself.", "quorate backup cluster.qbak --servers HOST:PORT");
-        foreach (var m in s.Members.Where(static m => m.Linked))
-        {
-            if (m.Id == s.Id ? s.BackupFailure is null : snapshot.DetailsOf(m.Id)?.Backup?.State != BackupReport.Failed)
-                continue;
-            yield return new Advice(
-                "backup-failed",
-                Warning,
-                $"The last scheduled backup of member {m.Id} failed",
-                Backups,
-                [
-                    new(m.Id == s.Id ? $"The reason: {s.BackupFailure}." : $"The console and the log of member {m.Id} show the reason."),
-                    new(
-                        "Check that its backupDirectory is writable and has free space, and that all groups are available. The member tries "
-                            + "again within a minute."
-                    ),
-                    manual,
-                ]
-            );
-        }
-        var newest = snapshot.Members.Select(static m => m.Backup).MaxBy(static report => report?.Newest);
-        if (snapshot.At.WallMillis - newest?.Newest > (2 * newest?.IntervalMs) + BackupGraceMillis)
-        {
-            yield return new Advice(
-                "backup-overdue",
-                Warning,
-                "The next scheduled backup is overdue",
-                Backups,
-                [new("Check that the members with a backupDirectory are running and ready. Configure at least two of them."), manual]
-            );
-        }
-    }
+    public static Advice BackupFailed(MemberStatus s, int id) =>
+        new(
+            "backup-failed",
+            Warning,
+            $"The last scheduled backup of member {id} failed",
+            Backups,
+            [
+                new(id == s.Id ? $"The reason: {s.BackupFailure}." : $"The console and the log of member {id} show the reason."),
+                new(
+                    "Check that its backupDirectory is writable and has free space, and that all groups are available. The member tries "
+                        + "again within a minute."
+                ),
+                s_manualBackup,
+            ]
+        );
+
+    public static Advice BackupOverdue() =>
+        new(
+            "backup-overdue",
+            Warning,
+            "The next scheduled backup is overdue",
+            Backups,
+            [new("Check that the members with a backupDirectory are running and ready. Configure at least two of them."), s_manualBackup]
+        );
 }

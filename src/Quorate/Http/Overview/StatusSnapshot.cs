@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Quorate.Hosting;
 using Quorate.Protocols.Quorums;
 
 namespace Quorate.Http.Overview;
@@ -13,6 +14,8 @@ internal sealed class StatusSnapshot(Instant at, MemberStatus status, IReadOnlyL
     public MemberStatus Status => status;
 
     public IReadOnlyList<MemberDetails> Members => members;
+
+    public IEnumerable<HealthProblem> Problems => ClusterProblems.Of(this);
 
     /// <summary>Gets the Unix time in milliseconds at which the newest known backup started, or 0 if none is known.</summary>
     public long BackupMillis { get; init; }
