@@ -23,6 +23,7 @@ var output = Flag.Optional<string?>(
 );
 var program = Flag.Optional<string?>("--command", "PATH", "The built Quorate.Cli to measure; default: the build that ./quorate runs");
 var baseline = Flag.Optional<string?>("--baseline", "PATH", $"The built Quorate.Cli to compare with; default: release {Builds.Previous}");
+var packages = Flag.Optional<string?>("--packages", "DIR", "The packages for the section embedded; default: pack this checkout");
 var smoke = Flag.Switch("--smoke", "Use tiny sizes, to test the benchmark itself");
 var rounds = Flag.WithDefault("--rounds", "N", DefaultRounds, "Rounds of each comparison; a run with fewer than the default is partial");
 var seconds = Flag.Seconds("--seconds", 1.5, "Duration of one measurement in a round");
@@ -34,6 +35,7 @@ var command = new RootCommand("Measure Quorate and its alternatives, and write t
     output,
     program,
     baseline,
+    packages,
     smoke,
     rounds,
     seconds,
@@ -66,6 +68,7 @@ command.SetAction(parsed =>
             Rounds = isSmoke ? Math.Min(count, 2) : count,
             Seconds = isSmoke ? 0.15 : duration,
             Command = measured,
+            Packages = parsed.GetValue(packages) is { } folder ? Path.GetFullPath(folder) : null,
             Baseline = selected.Intersect(["release", "footprint"]).Any()
                 ? await Builds.BaselineAsync(root, parsed.GetValue(baseline), measured, cancelled)
                 : null,

@@ -15,6 +15,9 @@ internal sealed class Run
 
     /// <summary>Gets the command of the previous release, or null if no selected section needs it.</summary>
     public required string? Baseline { get; init; }
+
+    /// <summary>Gets the folder with the packages to measure, or null to pack the checkout.</summary>
+    public required string? Packages { get; init; }
     public required string[] Selected { get; init; }
     public required bool IsSmoke { get; init; }
     public required int FirstPort { get; init; }

@@ -15,6 +15,7 @@ internal static class Sections
         (["growth"], GrowthSection.MeasureAsync),
         (["stores"], StoresSection.MeasureAsync),
         (["failover"], FailoverSection.MeasureAsync),
+        (["embedded"], EmbeddedSection.MeasureAsync),
         (["client"], CommandSections.ClientAsync),
         (["memory"], CommandSections.MemoryAsync),
         (["import"], CommandSections.ImportAsync),

@@ -8,16 +8,22 @@ using DotNext.Net.Cluster.Consensus.Raft;
 using DotNext.Net.Cluster.Consensus.Raft.Membership;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 
-namespace StateMachines;
+namespace Embedded;
 
 /// <summary>Uses dotNext's TCP transport and write-ahead log, with binary commands and a dictionary that is read without a lock.</summary>
-internal sealed class DotNextNode(IRaftCluster cluster, DotNextNode.Store store) : Node
+internal sealed class DotNextNode(IRaftCluster cluster, DotNextNode.Store store, bool hasLease) : Node
 {
     protected override bool IsLeader => !cluster.LeadershipToken.IsCancellationRequested;
 
-    public static async Task<Node> StartAsync(int index, int[] ports, string directory, bool isTuned)
+    public static Node Start(int index, string[] addresses, string directory) =>
+        StartAsync(index, addresses, directory, isTuned: false).Result;
+
+    public static Node StartTuned(int index, string[] addresses, string directory) =>
+        StartAsync(index, addresses, directory, isTuned: true).Result;
+
+    private static async Task<Node> StartAsync(int index, string[] addresses, string directory, bool isTuned)
     {
-        var configuration = new RaftCluster.TcpConfiguration(new(IPAddress.Loopback, ports[index]))
+        var configuration = new RaftCluster.TcpConfiguration(IPEndPoint.Parse(addresses[index]))
         {
             ColdStart = false,
             ConfigurationStorage = null,
@@ -26,8 +32,8 @@ internal sealed class DotNextNode(IRaftCluster cluster, DotNextNode.Store store)
         var members = (
             (InMemoryClusterConfigurationStorage<EndPoint>)configuration.ConfigurationStorage!
         ).CreateInitialConfigurationBuilder();
-        foreach (int port in ports)
-            members.Add(new IPEndPoint(IPAddress.Loopback, port));
+        foreach (string address in addresses)
+            members.Add(IPEndPoint.Parse(address));
         members.Build();
 
         var store = new Store(Directory.CreateDirectory(Path.Join(directory, "snapshots")));
@@ -37,18 +43,48 @@ internal sealed class DotNextNode(IRaftCluster cluster, DotNextNode.Store store)
             AuditTrail = new WriteAheadLog(LogOptions(Path.Join(directory, "log"), isTuned), store),
         };
         await cluster.StartAsync(CancellationToken.None);
-        return new DotNextNode(cluster, store);
+        return new DotNextNode(cluster, store, isTuned);
     }
 
-    protected override async ValueTask PutAsync(int key, string value)
+    protected override async ValueTask PutAsync(int key)
     {
-        byte[] command = new byte[sizeof(int) + Encoding.UTF8.GetByteCount(value)];
+        byte[] command = new byte[sizeof(int) + Encoding.UTF8.GetByteCount(Value)];
         BitConverter.TryWriteBytes(command, key);
-        Encoding.UTF8.GetBytes(value, command.AsSpan(sizeof(int)));
+        Encoding.UTF8.GetBytes(Value, command.AsSpan(sizeof(int)));
         await cluster.ReplicateAsync(new ReadOnlyMemory<byte>(command));
     }
 
-    protected override string Query() => store.Values[0];
+    protected override async ValueTask<string> ReadLinearizableAsync(int key)
+    {
+        if (!hasLease || !cluster.TryGetLeaseToken(out var lease) || lease.IsCancellationRequested)
+            await cluster.ApplyReadBarrierAsync(ReadBarrierType.Strong, CancellationToken.None);
+        return store.Values[key];
+    }
+
+    protected override ValueTask<string> ReadLocalAsync(int key) => new(store.Values[key]);
+
+    /// <summary>Only the leader can write, so the other processes wait for its write.</summary>
+    protected override void Create(int key)
+    {
+        while (!store.Values.ContainsKey(key))
+            if (!IsLeader || !TryCreate(key))
+                Thread.Sleep(2);
+    }
+
+    protected override bool IsLeaderChange(Exception error) => error is NotLeaderException or QuorumUnreachableException;
+
+    private bool TryCreate(int key)
+    {
+        try
+        {
+            base.Create(key);
+            return true;
+        }
+        catch (Exception error) when (IsLeaderChange(error))
+        {
+            return false;
+        }
+    }
 
     private static WriteAheadLog.Options LogOptions(string location, bool isTuned) =>
         isTuned
