@@ -27,6 +27,6 @@ public class ApiCompatibilityTests(PackageFeed feed)
     private ProcessResult Validate(string release, params string[] arguments) =>
         PackageFeed.Pack(
             feed.PathOf("validated"),
-            ["-v:normal", $"-p:BaselineFolder={EarlierRelease.Named(release).Packages}", .. arguments]
+            ["-v:normal", "-p:PrecompileFor=none", $"-p:BaselineFolder={EarlierRelease.Named(release).Packages}", .. arguments]
         );
 }

@@ -1,3 +1,6 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
 namespace Quorate.Packages.Tests;
 
 /// <summary>Installs and runs Quorate in each way that the manual describes.</summary>
@@ -6,6 +9,29 @@ public class InstallationTests(PackageFeed feed)
 {
     [Fact]
     public void A_program_with_the_package_runs_members() => AssertClientWorks(CompileClientAheadOfTime());
+
+    /// <summary>Without tiered compilation, no method is compiled twice, so the count does not depend on timing.</summary>
+    [Fact]
+    public void A_member_from_the_package_compiles_few_methods_until_its_first_write()
+    {
+        string app = BuildAppWithPackageOnce();
+        string[] command = ["env", "DOTNET_TieredCompilation=0", "dotnet", "out/App.dll", feed.PathOf("first-write")];
+        string count = Regex.Match(feed.Run(app, PackageFeed.AtNormalPriority(command)), @"(?<=compiled methods: )\d+").Value;
+        Assert.InRange(int.Parse(count, CultureInfo.InvariantCulture), 1, 1800); // about 1,400, and 3,700 without precompiled code
+    }
+
+    [Theory, Trait("Tier", "Full")]
+    [InlineData("portable", "-p:QuoratePrecompiled=false")]
+    [InlineData("single-file", "--use-current-runtime", "--no-self-contained", "-p:PublishSingleFile=true", "-p:PublishReadyToRun=true")]
+    [InlineData("trimmed", "--use-current-runtime", "-p:PublishTrimmed=true", "-p:TrimMode=partial", "-p:TreatWarningsAsErrors=false")]
+    public void A_published_program_runs_members(string name, params string[] options)
+    {
+        string app = feed.CreateProgram(name, "App", ReferenceTo("Quorate"));
+        AddNuGetOrg(app);
+        feed.Run(app, ["dotnet", "publish", "-v", "quiet", "-o", "out", "-p:JsonSerializerIsReflectionEnabledByDefault=true", .. options]);
+        Assert.False(Directory.Exists(Path.Join(app, "out", "runtimes")));
+        Assert.Contains("locked: True", feed.Run(app, PackageFeed.AtNormalPriority(Path.Join(app, "out", "App"), app)));
+    }
 
     [Fact]
     public void A_program_that_references_the_client_in_a_submodule_uses_a_member()

@@ -10,6 +10,8 @@ public sealed class PackageFeed : IDisposable
     /// <summary>A build can take this long, because ./test gives it only the processor time that other tests leave idle.</summary>
     public const int CommandSeconds = 1500;
 
+    public const string Repository = "https://example.org/quorate";
+
     private static readonly string s_configuration = AppContext.BaseDirectory.Split(Path.DirectorySeparatorChar).Contains("Debug")
         ? "Debug"
         : "Release";
@@ -29,7 +31,7 @@ public sealed class PackageFeed : IDisposable
 
     public PackageFeed()
     {
-        PackOutput = Pack(Folder, "-v:minimal").AssertSuccess();
+        PackOutput = Pack(Folder, "-v:minimal", "-p:PrecompileFor=current", $"-p:RepositoryUrl={Repository}").AssertSuccess();
         string sources = $"<packageSources><clear /><add key=\"here\" value=\"{Folder}\" /></packageSources>";
         File.WriteAllText(PathOf("nuget.config"), $"<configuration>{sources}</configuration>");
     }

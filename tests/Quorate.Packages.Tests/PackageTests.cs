@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
+using System.Text.RegularExpressions;
 using System.Xml.Linq;
 
 namespace Quorate.Packages.Tests;
@@ -130,11 +131,47 @@ public class PackageTests(PackageFeed feed)
         );
     }
 
+    [Fact]
+    public void Every_package_has_an_icon_and_the_addresses_of_its_build()
+    {
+        foreach (string file in Directory.GetFiles(feed.Folder))
+        {
+            using var package = ZipFile.OpenRead(file);
+            var metadata = MetadataOf(package, Regex.Replace(Path.GetFileName(file), @"\.\d.*", ""));
+            Assert.NotNull(package.GetEntry(ValueOf(metadata, "icon")));
+            Assert.Equal(PackageFeed.Repository, ValueOf(metadata, "projectUrl"));
+            Assert.Equal([PackageFeed.Repository], metadata.Elements().Attributes("url").Select(static url => url.Value));
+        }
+    }
+
+    [Fact]
+    public void A_package_has_no_address_if_its_build_has_none()
+    {
+        string folder = feed.PathOf("no-address");
+        PackageFeed.Pack(folder, "-p:Only=Quorate.DistributedLock", "-p:GITHUB_REPOSITORY=").AssertSuccess();
+        using var package = ZipFile.OpenRead(Assert.Single(Directory.GetFiles(folder)));
+        Assert.DoesNotMatch("projectUrl| url=|=\"\"", MetadataOf(package, "Quorate.DistributedLock").ToString());
+    }
+
+    [Fact]
+    public void A_local_path_is_refused_as_the_address()
+    {
+        var result = PackageFeed.Pack(feed.PathOf("refused"), "-p:Only=Quorate.DistributedLock", "-p:RepositoryUrl=/home/me/quorate");
+        Assert.NotEqual(0, result.Code);
+        Assert.Contains("must be HTTP or HTTPS addresses", result.Output);
+    }
+
     private static void AssertAssemblies(ZipArchive package, params string[] parts)
     {
         var assemblies = package.Entries.Select(e => e.FullName).Where(f => Path.GetExtension(f) == ".dll" && f != AnalyzerTests.Entry);
         string[] frameworks = parts.Contains("") ? ["net10.0"] : ["net10.0", "net8.0"]; // Only a member needs .NET 10.
-        Assert.Equal(frameworks.SelectMany(f => parts.Select(p => $"lib/{f}/Quorate{p}.dll")), assemblies.Order(StringComparer.Ordinal));
+        var folders = frameworks.Select(static framework => "lib/" + framework);
+        if (parts.Intersect(["", ".Client"]).Any())
+            folders = folders.Append("runtimes/RID/lib/net10.0");
+        Assert.Equal(
+            folders.SelectMany(folder => parts.Select(part => $"{folder}/Quorate{part}.dll")),
+            assemblies.Select(static file => Regex.Replace(file, "^runtimes/[^/]+", "runtimes/RID")).Order(StringComparer.Ordinal)
+        );
     }
 
     private static XElement MetadataOf(ZipArchive package, string id)

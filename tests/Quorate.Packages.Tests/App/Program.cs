@@ -7,12 +7,15 @@ builder.Services.AddQuorate(o =>
     o.ZooKeeper = "127.0.0.1:0";
     o.SegmentBytes = 17 * 1024 * 1024;
 });
+builder.Services.AddQuorateClient(o => o.OperationTimeout = TimeSpan.FromMinutes(5));
 builder.Services.AddHealthChecks().AddQuorate();
 await using var app = builder.Build();
 app.MapHealthChecks("/health");
 await app.StartAsync();
 var member = app.Services.GetRequiredService<Quorate.Shell.QuorateMember>();
 await member.Serving;
+await app.Services.GetRequiredService<Quorate.QuorateClient>().GetMap<string, string>("first").SetAsync("key", "value");
+Console.WriteLine($"compiled methods: {System.Runtime.JitInfo.GetCompiledMethodCount()}");
 using var http = new HttpClient { BaseAddress = new Uri(app.Urls.First()) };
 Console.WriteLine($"embedded: {await http.GetStringAsync("/health")}, {Directory.Exists(Path.Combine(args[0], "member"))}");
 await app.StopAsync();
