@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Quorate.Kernel;
 
 /// <summary>Describes one member of a cluster configuration: its identity (storage.md §6), its address and how its vote counts.</summary>
@@ -11,6 +13,7 @@ namespace Quorate.Kernel;
 /// <param name="Weight">The weight of its vote in weighted quorums. A member with weight 0 is never counted.</param>
 /// <param name="Zone">The member's zone in hierarchical quorums.</param>
 /// <param name="Key">The key that verifies its signatures in Byzantine fault-tolerant groups (pbft.md §17 H6).</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConfiguredMember(
     ReplicaId Id,
     ulong Directory,

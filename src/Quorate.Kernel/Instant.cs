@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Quorate.Kernel;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace Quorate.Kernel;
 /// </summary>
 /// <param name="Micros">Microseconds since an arbitrary origin. The value never decreases while the process runs.</param>
 /// <param name="WallMillis">Milliseconds since 1970-01-01 UTC. The value may jump, so no decision may depend on it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Instant(long Micros, long WallMillis)
 {
     /// <summary>Represents a deadline that never expires.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Security.Cryptography;
 
 namespace Quorate.Kernel;
@@ -7,6 +8,7 @@ namespace Quorate.Kernel;
 /// Represents a P-256 public key that verifies the signatures of a member or a client. The default value means no key, as in groups that do
 /// not sign messages. Keys are compared by value; whether the point lies on the curve is checked only when a signature is verified.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PublicKey
 {
     /// <summary>The size of a key in bytes: the x coordinate followed by the y coordinate.</summary>

@@ -33,6 +33,9 @@ internal interface IMemberKind
     /// <summary>Gets the fixed cluster id of members that need no bootstrap, or 0 if bootstrap is required.</summary>
     ulong UnformedCluster => 0;
 
+    /// <summary>Gets the <see cref="MemberFeatures"/> that the member announces from its start.</summary>
+    ulong Features => 0;
+
     /// <summary>Returns why a member cannot start with these options, or <see langword="null"/> if it can.</summary>
     string? Validate(MemberOptions options) => null;
 
@@ -61,8 +64,8 @@ internal interface IMemberKind
     /// <summary>Describes why the cluster cannot continue without a peer's directory, or returns an empty string if it can.</summary>
     string DescribeNeedOf(ReplicaId peer) => "";
 
-    /// <summary>Opens the client ports, and returns the facts to announce to peers.</summary>
-    PeerFact Listen(ulong life) => new(life, "", 0);
+    /// <summary>Opens the client ports, and announces their addresses to peers.</summary>
+    void Listen() { }
 
     /// <summary>Performs the last step of startup.</summary>
     void Start(Instant now) { }

@@ -13,20 +13,21 @@ internal sealed partial class Member : IMeshHandler
 
     public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link)
     {
-        _linked!.Set(peer, directory, run);
-        _links?.OnLinkUp(peer);
-        _otherClusters?.OnLinkUp(peer);
-        _facts?.OnLinkUp(peer, directory, run); // before the root, because its directory facts decide whether the rest is trusted
+        Linked.Set(peer, directory, run);
+        _formation?.Links.OnLinkUp(peer);
+        _formation?.OtherClusters.OnLinkUp(peer);
+        if (_directories is not null)
+            Facts.OnLinkUp(peer, directory, run); // before the root, because its directory facts decide whether the rest is trusted
         EntryLimit?.OnFacts(); // they may have arrived before the link came up
         Progress?.OnLinkUp(peer);
-        _bootstrap?.OnLinkUp(peer, directory);
+        _formation?.Bootstrap.OnLinkUp(peer, directory);
         _kind.OnLinkUp(_now, peer, directory, run);
     }
 
     public void OnLinkDown(ReplicaId peer)
     {
-        _bootstrap?.OnLinkDown(peer);
-        _peerDirectories?.SaveProgress(peer);
+        _formation?.Bootstrap.OnLinkDown(peer);
+        _directories?.Peers.SaveProgress(peer);
         _memory?.OnReport(peer, Runtime.Memory.MemoryLevel.Normal, []);
         _changes?.OnLinkDown(peer);
         _kind.OnLinkDown(_now, peer);
@@ -34,64 +35,66 @@ internal sealed partial class Member : IMeshHandler
 
     public bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body)
     {
-        if (_closing || _unsaved is not null)
+        if (_closing || _forcedStop is not null)
             return true;
         switch (kind)
         {
-            case FrameKind.Formation when _bootstrap is not null && !IsRemovalNotice(body):
-                return OnBootstrapFrame(from, body);
-            case FrameKind.Links when _links is not null:
-                return _links.OnFrame(from.Id, body);
-            case FrameKind.Facts when _facts is not null:
-                if (!_facts.OnFrame(from, body))
+            case FrameKind.Formation when _formation is not null && !IsRemovalNotice(body):
+                return OnBootstrapFrame(_formation, from, body);
+            case FrameKind.Links when _formation is not null:
+                return _formation.Links.OnFrame(from.Id, body);
+            case FrameKind.Facts when _directories is not null:
+                if (!Facts.OnFrame(from, body))
                     return false;
-                _staleDirectories!.OnFacts(from);
-                if (_facts.Of(from.Id) is not { } fact)
+                _directories.Own.OnFacts(from);
+                if (Facts.Of(from.Id) is not { } fact)
                     return true;
-                _facts.AnnounceNeed(from.Id, RunsOnOlderCopy(from.Id) ? _kind.DescribeNeedOf(from.Id) : null);
+                Facts.AnnounceNeed(from.Id, PeerView.RunsOnOlderCopy(from.Id) ? _kind.DescribeNeedOf(from.Id) : null);
                 _memory?.OnReport(from.Id, fact.Memory, fact.FullGroups);
                 EntryLimit?.OnFacts();
                 _kind.OnFacts(from.Id, fact);
                 return true;
-            case FrameKind.JournalProgress when _peerDirectories is not null:
-                return _peerDirectories.OnProgress(from.Id, body);
-            case FrameKind.Protocol or FrameKind.Session or FrameKind.Partition when _peerDirectories?.IsOlder(from.Id) == true:
+            case FrameKind.JournalProgress when _directories is not null:
+                return _directories.Peers.OnProgress(from.Id, body);
+            case FrameKind.Protocol or FrameKind.Session or FrameKind.Partition when _directories?.Peers.IsOlder(from.Id) == true:
                 return true;
             default:
                 return _kind.OnFrame(_now, from, kind, body);
         }
     }
 
-    private bool OnBootstrapFrame(in Sender from, ReadOnlySpan<byte> body)
+    private bool OnBootstrapFrame(ClusterFormation formation, in Sender from, ReadOnlySpan<byte> body)
     {
         if (Formed)
         {
             // An emptied member must join the cluster that has replaced this one (storage.md §6.6).
-            bool isReplaced = !Serving && _otherClusters!.HasSuccessor;
+            bool isReplaced = !Serving && formation.OtherClusters.HasSuccessor;
             Mutants.Swap(Mutant.OldClusterAdmitsEmptyMembers, ref isReplaced, false);
             if (isReplaced)
                 return true;
-            Reconfigurer.OnAnnounced(from.Id);
-            _joiners!.OnAnnounced(from.Id);
-            Facts.AnnounceJoinAdvice(from.Id, _joiners.IsWaiting(from.Id) ? _editedLines?.Advice() : null);
+            if (_kind is SessionMember)
+                Reconfigurer.OnAnnounced(from.Id, _now);
+            if (Serving)
+                formation.Joiners.OnAnnounced(from.Id, _now);
+            Facts.AnnounceJoinAdvice(from.Id, formation.Joiners.IsWaiting(from.Id, _now) ? formation.EditedLines?.Advice() : null);
         }
-        return _bootstrap!.OnFrame(from, body, _kind.Configuration);
+        return formation.Bootstrap.OnFrame(from, body, _kind.Configuration);
     }
 
     private static bool IsRemovalNotice(ReadOnlySpan<byte> body) => !body.IsEmpty && (BootstrapFrame)body[0] == BootstrapFrame.Removed;
 
-    public bool AcceptsPieces(ReplicaId peer) => _facts?.Has(peer, MemberFeatures.Of(Since.FramePieces)) == true;
+    public bool AcceptsPieces(ReplicaId peer) => Facts.Has(peer, MemberFeatures.Of(Since.FramePieces));
 
     /// <summary>Only the protocols without a trusted leader fetch with timeouts, and they run only in the root.</summary>
     public void OnArriving(ReplicaId peer)
     {
-        if (!_closing && _unsaved is null && Status.OrdersRequests)
+        if (!_closing && _forcedStop is null && Status.OrdersRequests)
             Host!.Notify(_now, new Arriving(peer));
     }
 
     public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length)
     {
-        if (_peerDirectories?.IsOlder(from.Id) == true)
+        if (_directories?.Peers.IsOlder(from.Id) == true)
             return;
         var partition = _receiving[from.Id.Value] = _kind.PartitionOf(PeerFrames.PartitionOf(ref header));
         partition?.Guarded(new BodyPart(from, header) { Now = _now, Length = length }, static (p, body) => p.OnBulkBegin(body), true);
@@ -106,19 +109,19 @@ internal sealed partial class Member : IMeshHandler
     public long BulkBacklog(ReplicaId from) =>
         _receiving[from.Value]?.Guarded(from, static (p, id) => p.Host?.BulkBacklog(id) ?? 0, 0L) ?? 0;
 
-    public string? DescribeQuorum(ReplicaId peer) => VoterReachability.With(peer, _kind.Configuration, _options.Self, _mesh!);
+    public string? DescribeQuorum(ReplicaId peer) => VoterReachability.With(peer, _kind.Configuration, _options.Self, Mesh);
 
     public bool Admits(ReplicaId peer, ulong directory) => _kind.Admits(peer, directory) && !IsReplaced(peer, directory);
 
     public bool IsReplaced(ReplicaId peer, ulong directory) => Managed?.IsReplaced(peer, directory) == true;
 
-    public ClusterClaim Describe(ClusterClaim claim) => _otherClusters?.Describe(claim) ?? claim;
+    public ClusterClaim Describe(ClusterClaim claim) => _formation?.OtherClusters.Describe(claim) ?? claim;
 
-    public bool IsOlderCopy(ReplicaId peer) => _peerDirectories?.IsOlder(peer) == true;
+    public bool IsOlderCopy(ReplicaId peer) => _directories?.Peers.IsOlder(peer) == true;
 
     public bool IsOutdated(in HandshakeMessage process)
     {
-        bool isOutdated = _peerDirectories?.IsOutdated(process.Id, process.Directory, process.Run) == true;
+        bool isOutdated = _directories?.Peers.IsOutdated(process.Id, process.Directory, process.Run) == true;
         Mutants.Swap(Mutant.FormerProcessDisplacesCurrent, ref isOutdated, false);
         return isOutdated;
     }
@@ -128,13 +131,14 @@ internal sealed partial class Member : IMeshHandler
         && KnownConfiguration.Names(_options.Self, Store.Identity.Directory)
         && !(_kind is SessionMember && Removed);
 
-    public void OnRefusedBy(ReplicaId dialed, ClusterClaim claim) => _duplicates?.OnRefusedBy(dialed, claim);
+    public void OnRefusedBy(ReplicaId dialed, ClusterClaim claim) => _directories?.Duplicates.OnRefusedBy(dialed, claim);
 
     public void OnRefusing(in HandshakeMessage caller, RefusalReason reason)
     {
-        _duplicates?.OnRefusing(caller, reason);
-        _otherClusters?.OnRefusing(caller, reason);
+        _directories?.Duplicates.OnRefusing(caller, reason);
+        _formation?.OtherClusters.OnRefusing(caller, reason);
     }
 
-    public void OnOtherCluster(ReplicaId dialed, string address, ClusterClaim claim) => _otherClusters?.OnAnswer(dialed, address, claim);
+    public void OnOtherCluster(ReplicaId dialed, string address, ClusterClaim claim) =>
+        _formation?.OtherClusters.OnAnswer(dialed, address, claim);
 }

@@ -2,13 +2,13 @@ using Quorate.Runtime.Certified;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Memory;
 using Quorate.Runtime.Sessions;
+using Quorate.Transport;
 
 namespace Quorate.Runtime;
 
 /// <summary>The services of a member whose root has sessions. Register groups and rings do not have them.</summary>
 internal sealed partial class Member
 {
-    private RulesMonitor? _rules;
     private Health.HealthMonitor? _health;
     private History.HistoryMonitor? _history;
     private Health.ClockMonitor? _clocks;
@@ -19,10 +19,12 @@ internal sealed partial class Member
 
     private SessionMember Root => (SessionMember)_kind;
 
+    public Partition RootPartition => Root.Partition;
     public SessionHost Sessions => Root.Partition.Sessions;
     public Membership.Membership Membership => Root.Partition.Membership;
-    public Reconfigurer Reconfigurer => _reconfigurer ??= new(this);
-    public ChangeForwarder Changes => _changes ??= new(this);
+    public Reconfigurer Reconfigurer =>
+        _reconfigurer ??= new(RootPartition, PeerView, Rules, Groups?.Drains, new(Mesh, FrameKind.Reconfig, Now));
+    public ChangeForwarder Changes => _changes ??= new(RootPartition, Rules, Groups?.Drains, new(Mesh, FrameKind.Changes, Now));
 
     /// <summary>Gets the host of this member's group partitions, or <see langword="null"/> if groups are not supported.</summary>
     public Groups.GroupHost? Groups => Root.Groups;
@@ -34,7 +36,7 @@ internal sealed partial class Member
     public Groups.FamilyLookups? Families => Root.Families;
 
     /// <summary>Gets the holds with which backups delay the decisions of transactions.</summary>
-    public Groups.DecisionHold Hold => _hold ??= new(this);
+    public Groups.DecisionHold Hold => _hold ??= new(Sessions, Mesh, Rules);
 
     /// <summary>Finds this member's replica of a partition. The root is partition 0.</summary>
     public Partition? FindPartition(int number) => Root.PartitionOf(number);
@@ -42,15 +44,15 @@ internal sealed partial class Member
     public PeerLoads Loads => Root.Loads;
 
     /// <summary>Gets the level of replicated rules that this member may use.</summary>
-    public RulesMonitor Rules => _rules ??= new RulesMonitor(this);
+    public RulesMonitor Rules => Root.Rules;
 
     /// <summary>Gets the readiness of this member and its view of the cluster's redundancy.</summary>
-    public Health.HealthMonitor Health => _health ??= new Health.HealthMonitor(this);
+    public Health.HealthMonitor Health => _health ??= new(this, new Health.ClusterSurvey(this));
 
     /// <summary>Gets the comparison of this member's logs with those of the other replicas.</summary>
     public History.HistoryMonitor History => _history ??= new(this);
 
-    public Health.ClockMonitor Clocks => _clocks ??= new(this);
+    public Health.ClockMonitor Clocks => _clocks ??= new(Sessions, Groups?.All ?? [], Loads, Notes);
 
     public DiskMonitor DiskSpace => Root.DiskSpace;
     public MemoryMonitor Memory => _memory!;
@@ -68,7 +70,8 @@ internal sealed partial class Member
     public void Measured(in MeasuredLoad load)
     {
         Loads.Send(load, Groups?.All ?? [], Now);
-        Clocks.Check();
+        if (Formed)
+            Clocks.Check(Now);
         Peers?.SetLoad(load.BusyPercent);
     }
 
@@ -84,30 +87,13 @@ internal sealed partial class Member
         && at >= Status.ConfigurationIndex
         && !(Sessions.ConfigurationIndex > at && Sessions.Configuration.Find(_options.Self) is not null);
 
-    /// <inheritdoc cref="RemovalNotifier.RemovedAt"/>
-    public long RemovedAt => Root.Farewell.RemovedAt;
-
-    public IEnumerable<ReplicaId> RecentlyRemoved => Root.Farewell.RecentlyRemoved.Select(static removed => removed.Member.Id);
+    public RemovalNotifier Removals => Root.Farewell;
 
     /// <summary>Gets the bound address of the client port.</summary>
     public string ClientAddress => Root.ClientAddress;
 
     /// <summary>Gets the bound address of the TLS client port.</summary>
     public string SecureClientAddress => Root.SecureClientAddress;
-
-    /// <summary>
-    /// Performs an operator's membership change. A member that holds group replicas is drained before it is removed, and the answer reports
-    /// the progress.
-    /// </summary>
-    public void Change(MembershipChange change, ReplicaId id, string address, Action<ChangeError?> answer)
-    {
-        if (change == MembershipChange.Remove && Groups?.Drains.DrainForRemoval(id) is { } moving)
-            answer(moving);
-        else if (change == MembershipChange.Keep && Groups is { } groups)
-            groups.Drains.Keep(id, answer);
-        else
-            Membership.Change(change, id, address, answer);
-    }
 
     /// <summary>
     /// Approves a change of voters in a keyed group (pbft.md §17 H7). The change adds or replaces <paramref name="with"/>, or removes

@@ -24,21 +24,15 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     private MemberStore? _store;
     private Mesh? _mesh;
     private PeerRuns? _linked;
-
-    // These are null in a member that needs no bootstrap, because it keeps no history either.
-    private ClusterBootstrap? _bootstrap;
-    private ImportFormation? _import;
     private PeerFacts? _facts;
-    private StaleDirectoryDetector? _staleDirectories;
-    private PeerDirectories? _peerDirectories;
-    private OtherClusters? _otherClusters;
-    private DuplicateDetector? _duplicates;
-    private WaitingJoiners? _joiners;
-    private EditedServerLines? _editedLines;
-    private Health.PeerLinks? _links;
+    private PeerView? _peerView;
+
+    // Both are null in a member that needs no bootstrap, because it keeps no history either.
+    private ClusterFormation? _formation;
+    private DirectoryChecks? _directories;
     private Instant _now;
     private long _wakeAsked;
-    private DiskException? _unsaved;
+    private ForcedStop? _forcedStop;
     private bool _stopping;
     private bool _closing;
     private bool _wasFormed;
@@ -73,28 +67,28 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     public PeerFacts Facts => _facts!;
 
-    public StaleDirectoryDetector StaleDirectories => _staleDirectories!;
+    public PeerView PeerView => _peerView!;
 
-    public PeerDirectories PeerDirectories => _peerDirectories!;
+    public DirectoryChecks Directories => _directories!;
 
     /// <summary>Gets a value indicating whether peers have recognized this member's data directory as an older copy.</summary>
-    public bool HasOlderCopy => _staleDirectories is { IsStale: true };
+    public bool HasOlderCopy => _directories is { Own.IsStale: true };
 
     /// <inheritdoc cref="DuplicateDetector.IsDuplicate"/>
-    public bool IsDuplicate => _duplicates is { IsDuplicate: true };
+    public bool IsDuplicate => _directories is { Duplicates.IsDuplicate: true };
 
     /// <inheritdoc cref="PeerFrames.Progress"/>
-    public JournalProgress? Progress { get; private set; }
+    public JournalProgress? Progress => _directories?.Progress;
 
     public Joining.ManagedMember? Managed => _options.Instance?.Managed;
 
-    public Health.PeerLinks Links => _links!;
+    public Health.PeerLinks Links => _formation!.Links;
 
     /// <inheritdoc cref="OtherClusters.Conflict"/>
-    public string ClusterConflict => Managed?.Conflict is { Length: > 0 } rival ? rival : _otherClusters?.Conflict ?? "";
+    public string ClusterConflict => Managed?.Conflict is { Length: > 0 } rival ? rival : _formation?.OtherClusters.Conflict ?? "";
 
     /// <inheritdoc cref="OtherClusters.WaitingFor"/>
-    public string? ConflictWait => _otherClusters?.WaitingFor;
+    public string? ConflictWait => _formation?.OtherClusters.WaitingFor;
 
     /// <summary>Gets the root's configuration. Until the member serves, its log or a peer may have one that is not applied.</summary>
     public ClusterConfiguration KnownConfiguration
@@ -107,26 +101,16 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         }
     }
 
-    /// <summary>Gets the directory id of this member or a linked one, or 0 if the member is unreachable.</summary>
-    public ulong DirectoryOf(ReplicaId id) =>
-        id == _options.Self ? Store.Identity.Directory
-        : Mesh.IsUp(id) ? Linked.DirectoryOf(id)
-        : 0;
-
-    /// <summary>Determines whether this member or a linked one is known to run on an older copy of its directory.</summary>
-    public bool RunsOnOlderCopy(ReplicaId id) =>
-        id == _options.Self ? HasOlderCopy : Mesh.IsUp(id) && (PeerDirectories.IsOlder(id) || Facts.Of(id) is { Directory.IsOlder: true });
-
     /// <summary>Describes members that wait to be added, older copies, refused processes, missing links and missing voters.</summary>
     public IEnumerable<string> MembershipWarnings() =>
-        _bootstrap?.NotAdmitted is { } waiting ? [JoinAdvice ?? waiting]
-        : _bootstrap is not null && Formed
+        _formation?.Bootstrap.NotAdmitted is { } waiting ? [JoinAdvice ?? waiting]
+        : _formation is not null && Formed
             ?
             [
                 .. ReadOnly?.Warnings ?? [],
-                .. OlderCopyText.Warnings(this),
-                .. _duplicates!.Warnings(),
-                .. _joiners!.Warnings(_editedLines?.Advice()),
+                .. OlderCopyText.Warnings(Directories.Own, Store, PeerView),
+                .. Directories.Duplicates.Warnings(),
+                .. _formation.Joiners.Warnings(_formation.EditedLines?.Advice(), _now),
                 .. EntryLimit?.Warnings() ?? [],
                 .. Links.Warnings(),
                 .. Managed?.Autopilot.Target.Warnings() ?? [],
@@ -144,7 +128,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     public ReplicaStatus Status => Host?.Status ?? default;
     public ulong ClusterId => Formed ? Store.Identity.ClusterId : 0;
-    public bool Formed => _bootstrap is null ? _kind.UnformedCluster != 0 : _bootstrap.Formed is { } formed && _import!.IsInstalled(formed);
+    public bool Formed => _formation?.IsComplete ?? _kind.UnformedCluster != 0;
 
     public bool Serving => !_closing && Formed && _kind.Serving;
 
@@ -156,8 +140,9 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     /// <summary>Gets the members that the settings list.</summary>
     public ClusterConfiguration Listed => new([.. _options.Members.Select(m => new ConfiguredMember(m.Id, 0, true, m.Address))]);
 
-    /// <summary>Gets the failed write of the journal or identity file that must stop the member (storage.md §2.5, §6.1).</summary>
-    public DiskException? Failed => _unsaved ?? Managed?.Failed ?? _import?.Failed ?? _store?.Failed;
+    /// <summary>Gets the reason for which the host must stop this member, or <see langword="null"/>.</summary>
+    public ForcedStop? ForcedStop =>
+        _forcedStop ?? Managed?.ForcedStop ?? ((_formation?.Import.Failed ?? _store?.Failed) is { } failed ? ForcedStop.Of(failed) : null);
 
     /// <summary>
     /// Opens the store, starts listening and starts the member. If it throws StorageRefusal, DiskException or NetworkException, no client
@@ -195,15 +180,18 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             _options.Links
         );
         _linked = new PeerRuns(_mesh);
+        var fact = new PeerFact(storage.ProcessNonce, "", _kind.Features) { Labels = _options.Labels, HttpLogin = _options.HttpLogin };
+        _facts = new PeerFacts(_mesh, fact);
+        _peerView = new PeerView(_mesh, _linked, _facts, identity, () => KnownConfiguration);
         _kind.Open(now, this, _wasFormed ? stored : null, place.Address);
         PeerAddress = place.Open(_mesh, alone: recorded is { Members.Length: 1 }, Notes);
         _mesh.SetPeers([.. _options.Members.Where(m => m.Id != _options.Self)]);
         if (_kind.UnformedCluster == 0)
             StartBootstrap(stored);
         BeginWhenFormed();
-        var fact = _kind.Listen(storage.ProcessNonce);
-        if (_bootstrap is not null)
-            StartFacts(fact);
+        _kind.Listen();
+        if (_directories is not null)
+            StartChecks(_directories);
         _kind.Start(now);
         _options.Instance?.Attach(this);
         StartMemory();
@@ -211,36 +199,47 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     private void StartBootstrap(BootstrapRecord? stored)
     {
-        Progress = _store!.Journal.IsInMemory ? null : new JournalProgress(this);
-        _import = new ImportFormation(_options, Disk, _store!, _mesh!, Notes);
-        _bootstrap = new ClusterBootstrap(_options, _store!.Identity.Directory, _mesh!, this, Notes, _import);
-        _otherClusters = new OtherClusters(this, _bootstrap, _kind as SessionMember, _wasFormed);
-        _duplicates = new DuplicateDetector(this, _wasFormed);
-        _joiners = new WaitingJoiners(this);
-        _editedLines = _kind is SessionMember ? new EditedServerLines(this, _joiners, isNew: !_wasFormed) : null;
-        _links = new Health.PeerLinks(this, _otherClusters, _kind as SessionMember);
-        _bootstrap.Start(stored, _wasFormed, _options.Group?.Formed);
-        if (_unsaved is { } unsaved)
+        _directories = CreateChecks();
+        _formation = CreateFormation();
+        _formation.Bootstrap.Start(stored, _wasFormed, _options.Group?.Formed);
+        if (_forcedStop?.ToException() is { } unsaved)
             throw unsaved;
     }
 
-    private void StartFacts(PeerFact own)
+    private ClusterFormation CreateFormation()
     {
-        _facts = new PeerFacts(_mesh!, own with { Labels = _options.Labels, HttpLogin = _options.HttpLogin, IsDuplicate = IsDuplicate });
-        _peerDirectories = new PeerDirectories(_kind.State as SessionHost, _store!, _facts, Notes);
-        _staleDirectories = new StaleDirectoryDetector(_peerDirectories, _store!, Seed, _facts, Notes, own.ProcessNonce)
+        var root = _kind as SessionMember;
+        var import = new ImportFormation(_options, Disk, Store, Mesh, Notes);
+        var bootstrap = new ClusterBootstrap(_options, Store.Identity.Directory, Mesh, this, Notes, import);
+        var others = new OtherClusters(this, bootstrap, root, _wasFormed);
+        var joiners = new WaitingJoiners(PeerView, Mesh, _options.Servers, Notes);
+        var editedLines = root is null ? null : new EditedServerLines(this, joiners, isNew: !_wasFormed);
+        return new(bootstrap, import, others, new Health.PeerLinks(this, others, root), joiners, editedLines);
+    }
+
+    private DirectoryChecks CreateChecks()
+    {
+        var peers = new PeerDirectories(_kind.State as SessionHost, Store, Facts, Notes);
+        var own = new StaleDirectoryDetector(peers, Store, Seed, Facts, Notes, Facts.Own.ProcessNonce)
         {
             KnownByDirectory = _options.Storage.Prepared,
             HoldsRegisters = _kind.State is not SessionHost,
             Listed = [.. _options.Members.Select(static m => m.Id)],
         };
-        _facts.Directories = (_staleDirectories, _peerDirectories);
+        var progress = Store.Journal.IsInMemory ? null : new JournalProgress(Store, Mesh, Facts, own, _options.Protocol.Keyed);
+        return new(own, peers, new DuplicateDetector(this, _wasFormed), progress);
+    }
+
+    private void StartChecks(DirectoryChecks checks)
+    {
+        Facts.Directories = (checks.Own, checks.Peers);
+        Facts.AnnounceDuplicate(IsDuplicate);
         if (_wasFormed)
-            _staleDirectories.RecordStart();
+            checks.Own.RecordStart();
         else
-            _staleDirectories.BeginAtOnce();
+            checks.Own.BeginAtOnce();
         if (Host?.Recorded is { } present)
-            _peerDirectories.Know(present.Configuration);
+            checks.Peers.Know(present.Configuration);
     }
 
     /// <summary>Gets the time of the current turn.</summary>
@@ -257,9 +256,9 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             && now.Micros - _now.Micros > Limits.MaxCountedGapMicros
             && now.Micros - _wakeAsked > Limits.MaxCountedGapMicros
         )
-            _mesh!.AfterGap();
+            Mesh.AfterGap();
         _now = now;
-        _mesh!.BeginTurn(now);
+        Mesh.BeginTurn(now);
         _options.Instance?.BeginTurn(now);
         if (!_closing)
             _kind.BeginReading(now);
@@ -271,34 +270,34 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         _now = now;
         if (_closing)
         {
-            _store!.Poll(now);
-            return _store.NextWake;
+            Store.Poll(now);
+            return Store.NextWake;
         }
-        if (_unsaved is null)
-            _bootstrap?.Poll(now);
-        if (_unsaved is not null)
-            return Instant.Never; // the caller checks Failed
-        _links?.Poll(now);
+        if (_forcedStop is null)
+            _formation?.Bootstrap.Poll(now);
+        if (_forcedStop is not null)
+            return Instant.Never; // the caller checks ForcedStop
+        _formation?.Links.Poll(now);
         BeginWhenFormed();
         if (Host is not { } host)
-            _store!.Poll(now);
+            Store.Poll(now);
         else
         {
-            _otherClusters?.Poll(now);
-            _duplicates?.Poll();
+            _formation?.OtherClusters.Poll(now);
+            _directories?.Duplicates.Poll();
             _kind.BeginTurn(now);
-            _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest, _kind.Reported, _kind.HasConflict);
-            if (_unsaved is null && EntryLimit?.Poll(_bootstrap!) is { } tooLow)
-                _unsaved = new DiskException(DiskFailure.Broken, tooLow);
-            if (_unsaved is not null)
+            _forcedStop = _directories?.Own.Poll(now, host, _kind.Newest, _kind.Reported, _kind.HasConflict);
+            if (_forcedStop is null && EntryLimit?.Poll(_formation!.Bootstrap) is { } tooLow)
+                _forcedStop = new ForcedStop(StopReason.RequestLimitTooLow, tooLow);
+            if (_forcedStop is not null)
                 return Instant.Never; // an older copy, or a request limit that is too low
             _kind.Poll(now);
-            _editedLines?.Poll(_bootstrap!.Formed!.Configuration);
+            _formation?.EditedLines?.Poll(_formation.Bootstrap.Formed!.Configuration);
             _memory?.Poll(now);
             ReadOnly?.Poll(now);
         }
         _kind.PollClients(now);
-        _mesh!.Poll(now); // last, so that snapshot chunks follow the turn's urgent frames
+        Mesh.Poll(now); // last, so that snapshot chunks follow the turn's urgent frames
         return _wakeAsked = NextWake;
     }
 
@@ -306,18 +305,16 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     {
         get
         {
-            long wake = Math.Min(_mesh!.NextWake, _kind.NextWake);
-            if (_bootstrap is not null)
-                wake = Math.Min(wake, Math.Min(_bootstrap.NextWake, _import!.NextWake(_now)));
-            if (_links is not null)
-                wake = Math.Min(wake, Math.Min(_links.NextWake, _otherClusters!.NextWake));
-            if (Host is not null && _staleDirectories is not null)
-                wake = Math.Min(wake, _staleDirectories.NextWake);
+            long wake = Math.Min(Mesh.NextWake, _kind.NextWake);
+            if (_formation is not null)
+                wake = Math.Min(wake, _formation.NextWake(_now));
+            if (Host is not null && _directories is not null)
+                wake = Math.Min(wake, _directories.Own.NextWake);
             if (ReadOnly is not null)
                 wake = Math.Min(wake, ReadOnly.NextWake);
             if (_memory is not null)
                 wake = Math.Min(wake, _memory.NextWake);
-            return Math.Min(wake, _store!.NextWake);
+            return Math.Min(wake, Store.NextWake);
         }
     }
 
@@ -343,20 +340,20 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             return;
         _closing = true;
         _history?.Stop();
-        _peerDirectories?.SaveProgress();
+        _directories?.Peers.SaveProgress();
         _kind.Stop();
-        _store!.BeginClose();
+        Store.BeginClose();
     }
 
     public bool IsClosing => _closing;
 
-    public bool Closed => _closing && _store!.IsClosed;
+    public bool Closed => _closing && Store.IsClosed;
 
     /// <summary>Disconnects all clients and closes the files. A clean stop calls <see cref="BeginClose"/> first.</summary>
     public void Dispose()
     {
         _kind.Stop();
-        _import?.Dispose();
+        _formation?.Import.Dispose();
         _store?.Dispose();
         _store = null;
     }
@@ -370,13 +367,13 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     {
         try
         {
-            _store!.Identity.Save(clusterId, list, formed);
+            Store.Identity.Save(clusterId, list, formed);
             ProtectRecord(BootstrapRecord.Decode(list));
             return true;
         }
         catch (Exception no) when (no is DiskException or StorageRefusal)
         {
-            _unsaved = no as DiskException ?? new DiskException(DiskFailure.Broken, no.Message);
+            _forcedStop = new ForcedStop(StopReason.DiskFailed, no.Message, no as DiskException);
             Notes.Log(LogEvent.DiskFailed, 3, $"the identity file could not be written: {no.Message}; this member stops");
             return false;
         }
@@ -386,35 +383,35 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     private void ProtectRecord(BootstrapRecord? record)
     {
         if (record is { LargeRequests: true })
-            _store!.UseRules(Since.LargeRequests);
+            Store.UseRules(Since.LargeRequests);
     }
 
     private void BeginWhenFormed()
     {
-        if (Host is null && _bootstrap?.Formed is { } formed)
-            _import!.Install(formed);
+        if (Host is null && _formation?.Bootstrap.Formed is { } formed)
+            _formation.Import.Install(formed);
         if (Host is not null || !Formed)
             return;
         var seed = new byte[8];
         Seed.Fill(seed);
         var host = MakeHost();
         host.Held = _wasFormed;
-        if (_bootstrap?.Formed!.FirstEpoch is > 0 and { } firstEpoch)
+        if (_formation?.Bootstrap.Formed!.FirstEpoch is > 0 and { } firstEpoch)
             Sessions.SetFirstEpoch(firstEpoch);
-        _kind.Begin(_now, host, BitConverter.ToUInt64(seed), _bootstrap?.Formed!.Configuration ?? Listed);
+        _kind.Begin(_now, host, BitConverter.ToUInt64(seed), _formation?.Bootstrap.Formed!.Configuration ?? Listed);
     }
 
     private ReplicaHost MakeHost()
     {
         var core = _options.Protocol.MakeCore();
         var codec = _options.Protocol.MakeCodec();
-        var frames = new PeerFrames(_mesh!) { Progress = Progress };
+        var frames = new PeerFrames(Mesh) { Progress = Progress };
         return core is PbftCore signing
-            ? new CertifiedHost(signing, codec, Network, frames, _store!, Sessions, Notes, _options.Signatures!, _options.Group!)
+            ? new CertifiedHost(signing, codec, Network, frames, Store, Sessions, Notes, _options.Signatures!, _options.Group!)
             {
                 CheckInvariants = _options.CheckInvariants,
                 Links = _options.Links,
             }
-            : new ReplicaHost(core, codec, Network, frames, _store!, _kind.State, Notes) { CheckInvariants = _options.CheckInvariants };
+            : new ReplicaHost(core, codec, Network, frames, Store, _kind.State, Notes) { CheckInvariants = _options.CheckInvariants };
     }
 }

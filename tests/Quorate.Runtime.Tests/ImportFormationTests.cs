@@ -154,8 +154,8 @@ public class ImportFormationTests
 
     private static void AssertStops(ImportCluster cluster, int id, string reason)
     {
-        cluster.Network.Until(() => cluster[id].Member.Failed is not null);
-        Assert.Contains(reason, cluster[id].Member.Failed!.Message, StringComparison.Ordinal);
+        cluster.Network.Until(() => cluster[id].Member.ForcedStop is not null);
+        Assert.Contains(reason, cluster[id].Member.ForcedStop!.Message, StringComparison.Ordinal);
         Assert.False(cluster[id].Member.Store.Identity.Formed);
         cluster[id].Kill();
     }

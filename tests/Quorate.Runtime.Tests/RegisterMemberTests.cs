@@ -142,8 +142,8 @@ public class RegisterMemberTests
 
         _network.Until(() => stale.HasOlderCopy);
         Assert.True(stale.Host!.IsSuspended);
-        _network.Until(() => stale.Failed is not null);
-        Assert.Equal(DiskFailure.OlderCopy, stale.Failed!.Failure);
+        _network.Until(() => stale.ForcedStop is not null);
+        Assert.Equal(DiskFailure.OlderCopy, stale.ForcedStop!.ToException()?.Failure);
     }
 
     [Fact]
@@ -198,7 +198,7 @@ public class RegisterMemberTests
                 Assert.Single(m.Kind.Conflicts)
             );
             Assert.False(m.Node.Member.Serving);
-            Assert.Null(m.Node.Member.Failed);
+            Assert.Null(m.Node.Member.ForcedStop);
         });
         copy.Endpoint.Kill();
         var emptied = StartOn(new SimDisk(12), 3);
@@ -226,9 +226,9 @@ public class RegisterMemberTests
         StartOn(_all[1].Node.Disk.Copy(8), 2);
         StartOn(_all[2].Node.Disk.Copy(9), 3);
 
-        _network.Until(() => votes ? _all.TakeLast(3).All(static m => m.Kind.Conflicts.Length > 0) : copy.Failed is not null);
+        _network.Until(() => votes ? _all.TakeLast(3).All(static m => m.Kind.Conflicts.Length > 0) : copy.ForcedStop is not null);
         _network.Run(2_000);
-        Assert.Equal(votes ? null : DiskFailure.OlderCopy, copy.Failed?.Failure);
+        Assert.Equal(votes ? null : StopReason.OlderCopy, copy.ForcedStop?.Reason);
     }
 
     [Fact]
@@ -248,7 +248,7 @@ public class RegisterMemberTests
         StartOn(new SimDisk(12), 1);
 
         _network.Run(3_000);
-        Assert.Null(olderCopy.Failed); // an emptied member does not make the others a quorum
+        Assert.Null(olderCopy.ForcedStop); // an emptied member does not make the others a quorum
     }
 
     [Fact, Trait("Tier", "Slow")]

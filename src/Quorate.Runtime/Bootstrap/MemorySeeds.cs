@@ -38,18 +38,18 @@ internal static class MemorySeeds
     }
 
     /// <summary>Makes each seed the start of a log in the empty in-memory store, before any replica uses it.</summary>
-    public static void Load(Member member, MemberStore store)
+    public static void Load(IDisk disk, string[] paths, Instant now, MemberStore store)
     {
         void Poll()
         {
             store.Snapshots.AllowBurst();
-            store.Poll(member.Now);
+            store.Poll(now);
             if (store.Failed is { } failed)
                 throw failed;
         }
-        foreach (string path in member.Options.MemorySeeds)
+        foreach (string path in paths)
         {
-            using var file = new SeedFile(member.Disk, path, create: false);
+            using var file = new SeedFile(disk, path, create: false);
             Load(file, store, Poll);
         }
     }

@@ -1,7 +1,6 @@
 using System.Text;
 using Quorate.Runtime.Groups;
 using Quorate.Runtime.Sessions;
-using Quorate.Transport;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Fencing;
@@ -14,10 +13,8 @@ namespace Quorate.Runtime.Fencing;
 /// Answer: Byte 2; UInt64 run of the requester; Int64 id; FenceFloor
 /// </code>
 /// </summary>
-internal sealed class FenceLookups(Member member, Partition root, GroupHost groups)
+internal sealed class FenceLookups(LookupFrames frames, Partition root, GroupHost groups)
 {
-    private const byte Query = 1;
-    private const byte Answer = 2;
     private const long RetryMicros = 200_000;
 
     private readonly PartitionReads _reads = new();
@@ -34,8 +31,6 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
         _ready.Count > 0 ? 0
         : _retries.TryPeek(out var first) ? first.At
         : Instant.Never;
-
-    private ulong Run => member.Store.Identity.Run;
 
     /// <summary>Determines whether this member's catalog places the lock in the partition that has these sessions.</summary>
     public bool IsLocal(ReadOnlySpan<byte> fenceName, Frontends.ISessions sessions) =>
@@ -97,24 +92,22 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
     public bool OnFrame(Instant now, ReplicaId from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);
-        byte type = r.Byte();
-        ulong run = r.UInt64();
-        long id = r.Int64();
-        if (type == Answer)
+        var header = LookupHeader.Read(ref r);
+        if (header.Type == LookupFrameType.Answer)
         {
             var floor = FenceFloor.Read(ref r);
             if (r.Failed || floor.Token <= 0)
                 return false;
-            if (run == Run)
-                OnAnswer(id, floor);
+            if (frames.IsForThisRun(header))
+                OnAnswer(header.Id, floor);
             return true;
         }
         int partition = r.Int32();
         var kind = (PrimitiveKind)r.Byte();
         var name = r.Sized();
-        if (r.Failed || type != Query || name.Length > PrimitiveRequest.MaxNameBytes)
+        if (r.Failed || header.Type != LookupFrameType.Query || name.Length > PrimitiveRequest.MaxNameBytes)
             return false;
-        TryReadFloor(now, partition, kind, name.ToArray(), floor => SendAnswer(from, run, id, floor));
+        TryReadFloor(now, partition, kind, name.ToArray(), floor => SendAnswer(from, header, floor));
         return true;
     }
 
@@ -173,12 +166,12 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
             return;
         foreach (var replica in replicas.Members)
         {
-            if (replica.Id == member.Options.Self || BeginFrame(replica.Id, Query, Run, id) is not { } w)
+            if (replica.Id == root.Sessions.Self || frames.BeginQuery(replica.Id, id) is not { } w)
                 continue;
             w.Int32(partition);
             w.Byte((byte)kind);
             w.Sized(name);
-            member.Mesh.End(replica.Id);
+            frames.End(replica.Id);
         }
     }
 
@@ -200,21 +193,12 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
         _ready.Enqueue(lookup);
     }
 
-    private void SendAnswer(ReplicaId to, ulong run, long id, FenceFloor floor)
+    private void SendAnswer(ReplicaId to, LookupHeader query, FenceFloor floor)
     {
-        if (BeginFrame(to, Answer, run, id) is not { } w)
+        if (frames.BeginAnswer(to, query) is not { } w)
             return;
         floor.Write(w);
-        member.Mesh.End(to);
-    }
-
-    private ByteWriter? BeginFrame(ReplicaId to, byte type, ulong run, long id)
-    {
-        var w = member.Mesh.Begin(to, FrameKind.Fences);
-        w?.Byte(type);
-        w?.UInt64(run);
-        w?.Int64(id);
-        return w;
+        frames.End(to);
     }
 
     /// <returns>The group, or <see langword="null"/> if it is missing or is a gossip group, which has no locks.</returns>

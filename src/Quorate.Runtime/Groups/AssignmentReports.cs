@@ -1,3 +1,4 @@
+using Quorate.Runtime.Membership;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
@@ -6,7 +7,7 @@ namespace Quorate.Runtime.Groups;
 /// Sends a member's reports about its replica assignments to the catalog. Each command rewrites the row of a whole group, so the reports
 /// about one group share a command (partitions.md §4.2). A pending report is not repeated.
 /// </summary>
-internal sealed class AssignmentReports(Member member, InternalClient client)
+internal sealed class AssignmentReports(ReplicaId self, RulesMonitor rules, InternalClient client)
 {
     private readonly Dictionary<int, long> _commands = []; // the last one for each partition
     private readonly List<(int Partition, ulong Directory, uint Epoch)> _batch = [];
@@ -16,7 +17,7 @@ internal sealed class AssignmentReports(Member member, InternalClient client)
     {
         if (client.IsPending(_commands.GetValueOrDefault(partition)))
             return;
-        if (operation != _operation || operation == GroupOperation.Stray || member.Rules.InUse < Since.LargeGroups)
+        if (operation != _operation || operation == GroupOperation.Stray || rules.InUse < Since.LargeGroups)
             Flush();
         _operation = operation;
         _batch.Add((partition, directory, epoch));
@@ -40,7 +41,7 @@ internal sealed class AssignmentReports(Member member, InternalClient client)
         foreach (var (partition, directory, epoch) in _batch)
         {
             w.Int32(partition);
-            w.Byte(member.Options.Self.Value);
+            w.Byte(self.Value);
             w.UInt64(directory);
             if (_operation == GroupOperation.Over)
                 w.UInt32(epoch);

@@ -1,4 +1,5 @@
 using Quorate.Runtime.Membership;
+using Quorate.Runtime.Sessions;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
@@ -7,7 +8,7 @@ namespace Quorate.Runtime.Groups;
 /// Writes the rows of the catalog that direct the autopilot (joining.md §5). The answer to an operator is an error, or
 /// <see langword="null"/> on success.
 /// </summary>
-internal sealed class AutopilotRows(Member member, ICatalog catalog, InternalClient client)
+internal sealed class AutopilotRows(SessionHost root, RulesMonitor rules, ICatalog catalog, InternalClient client)
 {
     private long _update;
 
@@ -23,7 +24,7 @@ internal sealed class AutopilotRows(Member member, ICatalog catalog, InternalCli
     public void UpdateTarget(VoterTargetRow next, Action? done = null)
     {
         var present = catalog.VoterTarget;
-        if (next == present || client.IsPending(_update) || member.Rules.Level < Since.VoterTarget)
+        if (next == present || client.IsPending(_update) || rules.Level < Since.VoterTarget)
             return;
         _update = client.Enqueue(
             GroupOperation.SetVoterTarget,
@@ -39,7 +40,7 @@ internal sealed class AutopilotRows(Member member, ICatalog catalog, InternalCli
     /// <summary>Raises a recorded target to the voters that an operator has added, so that a later conversion keeps them.</summary>
     public void FollowManualPromotions()
     {
-        int voters = member.Sessions.Configuration.VoterCount;
+        int voters = root.Configuration.VoterCount;
         Mutants.Swap(Mutant.ManualVotersNotRecorded, ref voters, 0);
         if (catalog.VoterTarget is { Voters: > 0 } recorded && recorded.Voters < voters)
             UpdateTarget(new VoterTargetRow(voters, Setting: 0));
@@ -48,7 +49,7 @@ internal sealed class AutopilotRows(Member member, ICatalog catalog, InternalCli
     private void Send(RulesLevel level, GroupOperation operation, Action<ByteWriter> arguments, Action<ChangeError?> answer)
     {
         var unknown = ChangeError.Unknown("the leader changed: repeat this command");
-        if (member.Rules.Validate(level) is { } refusal)
+        if (rules.Validate(level) is { } refusal)
             answer(ChangeError.Refused(refusal));
         else
             client.Enqueue(operation, arguments, code => answer(code == AnswerCode.Done ? null : unknown), () => answer(unknown));

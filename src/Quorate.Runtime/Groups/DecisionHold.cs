@@ -1,3 +1,5 @@
+using Quorate.Runtime.Membership;
+using Quorate.Runtime.Sessions;
 using Quorate.Transport;
 using Quorate.Wire;
 
@@ -10,7 +12,7 @@ namespace Quorate.Runtime.Groups;
 /// frame: Int64 the hold's id at its owner; Int32 milliseconds to hold, 0 to release, or -1 to acknowledge
 /// </code>
 /// </summary>
-internal sealed class DecisionHold(Member member)
+internal sealed class DecisionHold(SessionHost root, Mesh mesh, RulesMonitor rules)
 {
     private const int Released = 0;
     private const int Acknowledged = -1;
@@ -29,23 +31,23 @@ internal sealed class DecisionHold(Member member)
     /// <summary>Gets the time at which the last hold ends, in monotonic microseconds, or 0 if there is none.</summary>
     public long Until => _holds.Count == 0 ? 0 : _holds.Max(static hold => hold.Until);
 
-    public bool IsActive => member.Now.Micros < Until;
+    public bool IsActive => root.Now.Micros < Until;
 
-    private ReplicaId Self => member.Options.Self;
+    private ReplicaId Self => root.Self;
 
     /// <summary>Determines whether a decision may be the next request of this member's stream, and if so records its number.</summary>
     public bool TryPass()
     {
         if (IsActive)
             return false;
-        _lastDecision = member.Sessions.UnappliedRequests.Next;
+        _lastDecision = root.UnappliedRequests.Next;
         return true;
     }
 
     /// <summary>Starts a hold at all linked members, and returns its id.</summary>
     public long Begin(int millis)
     {
-        var hold = Add(Self, ++_lastId, millis);
+        var hold = Add(root.Now, Self, ++_lastId, millis);
         foreach (var peer in Peers())
             if (TrySend(peer, hold.Id, millis))
                 hold.Awaited.Add(peer);
@@ -65,7 +67,7 @@ internal sealed class DecisionHold(Member member)
     }
 
     /// <returns><see langword="false"/> if the frame is malformed.</returns>
-    public bool OnFrame(ReplicaId from, ReadOnlySpan<byte> body)
+    public bool OnFrame(Instant now, ReplicaId from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);
         long id = r.Int64();
@@ -77,7 +79,7 @@ internal sealed class DecisionHold(Member member)
         else if (millis == Released)
             _holds.RemoveAll(hold => hold.Owner == from && hold.Id == id);
         else if (_holds.Count < MaxHolds)
-            Add(from, id, millis);
+            Add(now, from, id, millis);
         return true;
     }
 
@@ -88,14 +90,14 @@ internal sealed class DecisionHold(Member member)
             var hold = _holds[i];
             if (hold.Until <= now.Micros)
                 _holds.RemoveAt(i);
-            else if (member.Sessions.UnappliedRequests.First > _lastDecision && hold.Awaited.Remove(Self) && hold.Owner != Self)
+            else if (root.UnappliedRequests.First > _lastDecision && hold.Awaited.Remove(Self) && hold.Owner != Self)
                 TrySend(hold.Owner, hold.Id, Acknowledged);
         }
     }
 
-    private Hold Add(ReplicaId owner, long id, int millis)
+    private Hold Add(Instant now, ReplicaId owner, long id, int millis)
     {
-        long until = member.Now.Micros + Math.Min(millis, BackupWire.MaxHoldMillis) * Instant.MicrosPerMilli;
+        long until = now.Micros + Math.Min(millis, BackupWire.MaxHoldMillis) * Instant.MicrosPerMilli;
         Mutants.Swap(Mutant.BackupHoldNeverExpires, ref until, Instant.Never);
         _holds.Add(new Hold(owner, id, until) { Awaited = { Self } });
         return _holds[^1];
@@ -104,17 +106,15 @@ internal sealed class DecisionHold(Member member)
     private Hold? Find(ReplicaId owner, long id) => _holds.Find(hold => hold.Owner == owner && hold.Id == id);
 
     private IEnumerable<ReplicaId> Peers() =>
-        member
-            .Sessions.Configuration.Members.Select(static m => m.Id)
-            .Where(id => id != Self && member.Rules.HasAnnounced(id, Since.Backups));
+        root.Configuration.Members.Select(static m => m.Id).Where(id => id != Self && rules.HasAnnounced(id, Since.Backups));
 
     private bool TrySend(ReplicaId to, long id, int millis)
     {
-        if (member.Mesh.Begin(to, FrameKind.DecisionHold) is not { } frame)
+        if (mesh.Begin(to, FrameKind.DecisionHold) is not { } frame)
             return false;
         frame.Int64(id);
         frame.Int32(millis);
-        member.Mesh.End(to);
+        mesh.End(to);
         return true;
     }
 }

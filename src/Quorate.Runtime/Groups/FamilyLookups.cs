@@ -1,7 +1,7 @@
 using Quorate.Runtime.Fencing;
 using Quorate.Runtime.Frontends;
+using Quorate.Runtime.Membership;
 using Quorate.Runtime.Sessions;
-using Quorate.Transport;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
@@ -13,10 +13,8 @@ namespace Quorate.Runtime.Groups;
 /// Answer: Byte 2; UInt64 run of the requester; Int64 id; Int64 the recorded family, or 0
 /// </code>
 /// </summary>
-internal sealed class FamilyLookups(Member member, GroupHost groups)
+internal sealed class FamilyLookups(LookupFrames frames, SessionHost root, RulesMonitor rules, GroupHost groups)
 {
-    private const byte Query = 1;
-    private const byte Answer = 2;
     private const int MaxPending = 16 * 1024;
     private const long TimeoutMicros = 500_000;
 
@@ -31,14 +29,12 @@ internal sealed class FamilyLookups(Member member, GroupHost groups)
 
     public long NextWake => _byAge.TryPeek(out var oldest) ? oldest.StartMicros + TimeoutMicros : Instant.Never;
 
-    private ulong Run => member.Store.Identity.Run;
-
     /// <summary>Starts a lookup for the partition that has these sessions. It is settled at once if a local replica agrees.</summary>
     public FamilyLookup Begin(ISessions sessions, PrimitiveKind kind, ReadOnlySpan<byte> name, KeyFamily family)
     {
         int partition = groups.All.FirstOrDefault(p => p.Sessions == sessions)?.Number ?? 0;
         var question = new FamilyQuestion(partition, kind, name.ToArray(), family);
-        var lookup = new FamilyLookup(++_lastId, question, member.Now.Micros);
+        var lookup = new FamilyLookup(++_lastId, question, root.Now.Micros);
         var dissenter = FindDissenter(question, out bool agrees);
         if (agrees || _pending.Count >= MaxPending)
         {
@@ -47,10 +43,10 @@ internal sealed class FamilyLookups(Member member, GroupHost groups)
         }
         _pending.Add(lookup.Id, lookup);
         _byAge.Enqueue(lookup);
-        var self = member.Options.Self;
+        var self = root.Self;
         lookup.Awaited.Add(self);
         foreach (var peer in PartitionsBeside(partition).SelectMany(static p => p.Present.Members).Select(static m => m.Id).Distinct())
-            if (peer != self && TryAsk(peer, lookup) && member.Now.Micros >= _silentUntil[peer.Value])
+            if (peer != self && TryAsk(peer, lookup) && root.Now.Micros >= _silentUntil[peer.Value])
                 lookup.Awaited.Add(peer);
         Confirm(question, dissenter, recorded => lookup.OnAnswer(self, recorded));
         return lookup;
@@ -72,25 +68,23 @@ internal sealed class FamilyLookups(Member member, GroupHost groups)
     public bool OnFrame(ReplicaId from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);
-        byte type = r.Byte();
-        ulong run = r.UInt64();
-        long id = r.Int64();
+        var header = LookupHeader.Read(ref r);
         var family = KeyFamily.From(r.Int64());
-        if (r.Ok && type == Answer)
+        if (r.Ok && header.Type == LookupFrameType.Answer)
         {
             _silentUntil[from.Value] = 0;
-            if (run == Run && _pending.TryGetValue(id, out var lookup))
+            if (frames.IsForThisRun(header) && _pending.TryGetValue(header.Id, out var lookup))
                 lookup.OnAnswer(from, family);
             return true;
         }
         var question = new FamilyQuestion(r.Int32(), (PrimitiveKind)r.Byte(), r.Sized().ToArray(), family);
-        if (r.Failed || type != Query)
+        if (r.Failed || header.Type != LookupFrameType.Query)
             return false;
         var dissenter = FindDissenter(question, out bool agrees);
         if (agrees)
-            SendAnswer(from, run, id, family);
+            SendAnswer(from, header, family);
         else
-            Confirm(question, dissenter, recorded => SendAnswer(from, run, id, recorded));
+            Confirm(question, dissenter, recorded => SendAnswer(from, header, recorded));
         return true;
     }
 
@@ -122,35 +116,28 @@ internal sealed class FamilyLookups(Member member, GroupHost groups)
     /// <summary>Reads the record again after a read index, because the replica may not have applied a deletion of the map yet.</summary>
     private void Confirm(FamilyQuestion question, Partition? dissenter, Action<KeyFamily> answer)
     {
-        if (!_reads.TryBegin(member.Now, dissenter, current => answer(RecordIn(current, question))))
+        if (!_reads.TryBegin(root.Now, dissenter, current => answer(RecordIn(current, question))))
             answer(default);
     }
 
     private bool TryAsk(ReplicaId peer, FamilyLookup lookup)
     {
         var question = lookup.Question;
-        if (!member.Rules.HasAnnounced(peer, Since.FamilyLookups) || BeginFrame(peer, Query, Run, lookup.Id, question.Family) is not { } w)
+        if (!rules.HasAnnounced(peer, Since.FamilyLookups) || frames.BeginQuery(peer, lookup.Id) is not { } w)
             return false;
+        w.Int64(question.Family.Code);
         w.Int32(question.Partition);
         w.Byte((byte)question.Kind);
         w.Sized(question.Name);
-        member.Mesh.End(peer);
+        frames.End(peer);
         return true;
     }
 
-    private void SendAnswer(ReplicaId to, ulong run, long id, KeyFamily recorded)
+    private void SendAnswer(ReplicaId to, LookupHeader query, KeyFamily recorded)
     {
-        if (BeginFrame(to, Answer, run, id, recorded) is not null)
-            member.Mesh.End(to);
-    }
-
-    private ByteWriter? BeginFrame(ReplicaId to, byte type, ulong run, long id, KeyFamily family)
-    {
-        var w = member.Mesh.Begin(to, FrameKind.Families);
-        w?.Byte(type);
-        w?.UInt64(run);
-        w?.Int64(id);
-        w?.Int64(family.Code);
-        return w;
+        if (frames.BeginAnswer(to, query) is not { } w)
+            return;
+        w.Int64(recorded.Code);
+        frames.End(to);
     }
 }

@@ -1,4 +1,6 @@
+using Quorate.Runtime.Membership;
 using Quorate.Runtime.Memory;
+using Quorate.Runtime.Sessions;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
@@ -8,9 +10,17 @@ namespace Quorate.Runtime.Groups;
 /// the same functions as <see cref="GroupPlanner"/>. Malformed requests pass, and the catalog refuses them. The refusals
 /// are written to the audit log, so their wording is frozen.
 /// </summary>
-internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlanner planner, PartitionLossDetector losses)
+internal sealed class GroupAdmission(
+    MemberOptions options,
+    SessionHost root,
+    PeerView peers,
+    RulesMonitor rules,
+    ICatalog catalog,
+    GroupPlanner planner,
+    PartitionLossDetector losses
+)
 {
-    private MemberAvailability Members => planner.Members(id => planner.IsReachable(id) ? 0 : 1);
+    private MemberAvailability Members => planner.Members(id => peers.HasAnnounced(id) ? 0 : 1);
 
     /// <summary>Checks the arguments of a client's <see cref="GroupOperation"/>.</summary>
     /// <param name="foreseen">
@@ -29,7 +39,7 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
     /// <summary>Chooses the replica count of a new group. A target of voters above the default raises it (joining.md §5.1).</summary>
     public int ReplicasOf(GroupRow wanted)
     {
-        if (wanted.Replicas > 0 || member.Managed is not { } managed)
+        if (wanted.Replicas > 0 || options.Instance?.Managed is not { } managed)
             return wanted.Replicas;
         var sites = Members.Sites!;
         int eligible = planner.Undrained(wanted).Members.Count(m => m.Directory != 0 && sites.Suits(wanted, m.Id));
@@ -47,7 +57,7 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
         foreach (var group in catalog.Groups)
         {
             // A partition that its other members forgot starts again without this member, and nothing has to move (partitions.md §4.6).
-            if (group.IsVolatile && !planner.IsReachable(id) && losses.TroubleOf(group).Length > 0)
+            if (group.IsVolatile && !peers.HasAnnounced(id) && losses.TroubleOf(group).Length > 0)
                 continue;
             if (group.Partitions.FirstOrDefault(p => p.Names(id) && IsStopped(group, p)) is { } stopped)
             {
@@ -64,14 +74,14 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
         if (group.IsVolatile || p.StateIn(group) != GroupState.Listed)
             return false;
         int needed = group.Protocol == GroupRow.PrimaryBackup ? 1 : p.Present.Members.Length / 2 + 1;
-        return p.Present.Members.Count(m => planner.IsReachable(m.Id)) < needed;
+        return p.Present.Members.Count(m => peers.HasAnnounced(m.Id)) < needed;
     }
 
     /// <summary>A group that the settings name waits until it fits, because there is no caller to refuse.</summary>
     private bool IsConfigured(ByteReader arguments)
     {
         string name = arguments.Text();
-        return member.Options.Groups.Any(g => g.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+        return options.Groups.Any(g => g.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
     }
 
     /// <summary>Deleted groups free their capacity, so it counts as usable.</summary>
@@ -79,18 +89,18 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
     {
         if (GroupRow.ReadCreate(ref r) is not { PartitionCount: > 0 } wanted)
             return null;
-        if (wanted.PartitionCount > GroupRow.MaxPartitionsAt(member.Rules.Level))
+        if (wanted.PartitionCount > GroupRow.MaxPartitionsAt(rules.Level))
             return null;
         if (wanted.Replicas is < 0 or > GroupRow.MaxReplicas || wanted.Protocol == GroupRow.Gossip)
             return null;
         if (groups.Any(g => g.Name.Equals(wanted.Name, StringComparison.OrdinalIgnoreCase)))
             return null;
-        if (wanted.IsByKey && member.Rules.Validate(Since.GroupsByKey) is { } outdated)
+        if (wanted.IsByKey && rules.Validate(Since.GroupsByKey) is { } outdated)
             return $"cannot partition group \"{wanted.Name}\" by key: {outdated}";
         wanted = wanted with { Drained = [.. groups.SelectMany(static g => g.Drained)] };
         wanted = wanted with { Replicas = ReplicasOf(wanted) };
         var staying = WithPlans(groups.Where(static g => g.State != GroupState.Leaving));
-        if (CatalogSize.Validate(wanted, staying, member.Sessions.Configuration) is { } full)
+        if (CatalogSize.Validate(wanted, staying, root.Configuration) is { } full)
             return $"cannot create group \"{wanted.Name}\": {full}";
         var plan = PlanOf(wanted, staying);
         if (plan.Missing.Length == 0)
@@ -103,10 +113,10 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
     private PlacementPlan PlanOf(GroupRow wanted, IReadOnlyList<GroupRow> others)
     {
         var members = planner.Undrained(wanted).Members;
-        if (!members.All(m => planner.IsReachable(m.Id)))
+        if (!members.All(m => peers.HasAnnounced(m.Id)))
             wanted = wanted with { Labels = [] };
         var started = new ClusterConfiguration(members.Select(static m => m with { Directory = Math.Max(m.Directory, 1) }));
-        return Placement.Of(wanted, started, static _ => true, others, catalog.Next, Members.Sites, level: member.Rules.Level);
+        return Placement.Of(wanted, started, static _ => true, others, catalog.Next, Members.Sites, level: rules.Level);
     }
 
     /// <summary>Gives each group that was admitted, and is not placed yet, the partitions that it will probably get.</summary>
@@ -125,7 +135,7 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
     /// <summary>Assumes that the other members have the same budget as this one.</summary>
     private string? ValidateMemory(string name, PlacementPlan plan, List<GroupRow> others)
     {
-        int max = member.PartitionLimits.MaxPartitions;
+        int max = new PartitionLimits(options.Memory.Data).MaxPartitions;
         var all = others.SelectMany(static g => g.Partitions).Select(static p => p.Wanted).Concat(plan.Partitions).ToList();
         int held = plan
             .Partitions.SelectMany(static p => p.Members)
@@ -134,12 +144,12 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
         if (held <= max)
             return null;
         return $"cannot create group \"{name}\": a member would hold {held} partitions, and a memory budget of "
-            + $"{MemoryLimits.Text(member.Options.Memory.Data)} allows {max}. Use fewer partitions, add members, or raise memoryBudget";
+            + $"{MemoryLimits.Text(options.Memory.Data)} allows {max}. Use fewer partitions, add members, or raise memoryBudget";
     }
 
     private string? ValidateResize(string name, int replicas, IReadOnlyList<GroupRow> groups)
     {
-        string? reason = member.Rules.Validate(Since.ReplicaCounts);
+        string? reason = rules.Validate(Since.ReplicaCounts);
         if (
             reason is null
             && replicas is > 0 and <= GroupRow.MaxReplicas
@@ -147,7 +157,7 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
         )
             reason = new MovePlanner(WithPlans(groups), Members).ValidateGrowth(group with { Replicas = replicas });
         if (replicas is >= 0 and <= GroupRow.MaxReplicas && groups.FirstOrDefault(g => g.Name == name) is { } present)
-            reason ??= CatalogSize.ValidateResize(present, replicas, groups, member.Sessions.Configuration);
+            reason ??= CatalogSize.ValidateResize(present, replicas, groups, root.Configuration);
         return reason is null ? null : $"cannot change the replicas of group \"{name}\": {reason}";
     }
 }

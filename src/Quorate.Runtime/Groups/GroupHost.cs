@@ -7,7 +7,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>The I/O interfaces and the frontend factory with which partitions are created.</summary>
-internal sealed record PartitionIO(INetwork Network, IRandomSource Seed, IEventLog Notes, IFrontendFactory Frontends);
+internal sealed record PartitionIO(IDisk Disk, INetwork Network, IRandomSource Seed, IEventLog Notes, IFrontendFactory Frontends);
 
 /// <summary>
 /// Hosts the group partitions of a member (partitions.md §4), and does the work that they share in a turn. A partition starts from a stored
@@ -32,19 +32,25 @@ internal sealed partial class GroupHost
         _member = member;
         _catalog = catalog;
         _io = io;
-        _stores = new GroupStores(member, member.Linked, io);
+        var (root, peers, rules) = (member.RootPartition, member.PeerView, member.Rules);
+        _stores = new GroupStores(member.Store, root.Sessions, member.Linked, io);
+        _stores.LoadSeeds(member.Options.MemorySeeds, member.Now);
         _links = new LinkScheduler(member.PartitionLimits.FetchedMessages);
-        _client = new InternalClient(member.Sessions, member.Rules);
-        _reports = new AssignmentReports(member, _client);
+        _client = new InternalClient(root.Sessions, rules);
+        _reports = new AssignmentReports(peers.Self, rules, _client);
         _ended = new EndedReplicas(_stores, IsWritten);
         Gossip = io.Frontends.GossipOf(member, catalog);
-        Losses = new PartitionLossDetector(member, catalog, _client, _stores);
-        Primaries = new PrimaryCoordinator(member, catalog, _client);
-        _transactions = new TransactionResolver(member, catalog, _client);
-        StuckDeletions = new StuckDeletions(member, catalog, _stores, Primaries);
-        _planner = new GroupPlanner(member, catalog, _client, _stores, Losses, Primaries, io.Notes) { StuckDeletions = StuckDeletions };
-        Admission = new GroupAdmission(member, catalog, _planner, Losses);
-        Drains = new MemberDrains(member, catalog, _client, Admission);
+        Losses = new PartitionLossDetector(root, peers, member.Mesh, catalog, _client, _stores);
+        Primaries = new PrimaryCoordinator(root, member.Mesh, catalog, _client);
+        _transactions = new TransactionResolver(root.Sessions, rules, catalog, _client, io.Notes);
+        StuckDeletions = new StuckDeletions(peers, catalog, _stores, Primaries);
+        _planner = new GroupPlanner(member, catalog, _client, _stores, Losses, Primaries, io.Notes)
+        {
+            StuckDeletions = StuckDeletions,
+            Balancer = new LeaderBalancer(peers, member.Loads, this),
+        };
+        Admission = new GroupAdmission(member.Options, root.Sessions, peers, rules, catalog, _planner, Losses);
+        Drains = new MemberDrains(root, peers, rules, member.Health.Survey, catalog, _client, Admission);
     }
 
     /// <summary>Gets the open partitions, ordered by number.</summary>
@@ -153,7 +159,7 @@ internal sealed partial class GroupHost
         Reconcile(now);
         AnnounceDirectoryFormat();
         Primaries.NotifyReplicas(now, All);
-        if (_member.StaleDirectories.MayBegin)
+        if (_member.Directories.Own.MayBegin)
         {
             foreach (var partition in _open.Active)
                 if (partition.Host is { Held: true })
@@ -388,7 +394,7 @@ internal sealed partial class GroupHost
         sessions.SetFirstEpoch(assignment.Epoch);
         var frontend = _io.Frontends.CreatePartitionFrontend(machine, sessions, _member, assignment.Partition, assignment.Keys);
         sessions.SetFrontend(frontend);
-        bool isHeld = !_member.StaleDirectories.MayBegin; // an older copy would vote twice
+        bool isHeld = !_member.Directories.Own.MayBegin; // an older copy would vote twice
         Mutants.Swap(Mutant.PartitionsBeginUnasked, ref isHeld, false);
         var host = new ReplicaHost(protocol.MakeCore(), protocol.MakeCodec(), _io.Network, frames, store, sessions, notes)
         {

@@ -38,8 +38,8 @@ internal sealed class GroupPlanner(
 
     private readonly Dictionary<string, (string State, long Since)> _since = [];
     private readonly long[] _seenAt = new long[256]; // when each member was last reachable
-    private readonly LeaderBalancer _balancer = new(member);
-    private readonly PartitionMover _mover = new(member, client);
+    private readonly PeerView _peers = member.PeerView;
+    private readonly PartitionMover _mover = new(member.PeerView, member.Mesh, client, isManaged: member.Options.Instance is not null);
     private readonly ConfiguredGroups _configured = new(member.Options.Groups, catalog, client, eventLog);
     private long _next;
     private long _interval = CheckIntervalMicros;
@@ -50,7 +50,9 @@ internal sealed class GroupPlanner(
 
     public required StuckDeletions StuckDeletions { get; init; }
 
-    public AutopilotRows AutopilotRows { get; } = new(member, catalog, client);
+    public required LeaderBalancer Balancer { get; init; }
+
+    public AutopilotRows AutopilotRows { get; } = new(member.Sessions, member.Rules, catalog, client);
 
     /// <summary>Gets or sets how long a member may be unreachable before its replicas move to other members.</summary>
     public long ReplaceAfterMicros { get; set; } = 600_000_000;
@@ -88,7 +90,7 @@ internal sealed class GroupPlanner(
             return;
         }
         foreach (var m in member.Sessions.Configuration.Members)
-            if (IsReachable(m.Id) || _seenAt[m.Id.Value] == 0)
+            if (_peers.HasAnnounced(m.Id) || _seenAt[m.Id.Value] == 0)
                 _seenAt[m.Id.Value] = now.Micros;
         NoteLostPartitions(now);
         if (!_isAutomated)
@@ -128,7 +130,7 @@ internal sealed class GroupPlanner(
                     .Groups!.Find(row.Number)
                     ?.Guarded((Planner: this, now, group, row), static (p, look) =>
                     {
-                        look.Planner._balancer.Check(look.now, p, look.row);
+                        look.Planner.Balancer.Check(look.now, p, look.row);
                         look.Planner.ReportEpoch(p, look.group, look.row);
                         if (look.group.Protocol == GroupRow.PrimaryBackup)
                             look.Planner._mover.HandOver(look.now, p, look.row);
@@ -154,7 +156,7 @@ internal sealed class GroupPlanner(
             SkipsStalled = _isAutomated,
             IsHurried = IsHurried,
             For = stores.MembersFor,
-            Sites = new Sites(LabelsOf),
+            Sites = new Sites(_peers.LabelsOf),
             Level = member.Rules.Level,
         };
 
@@ -165,7 +167,7 @@ internal sealed class GroupPlanner(
     /// <summary>Returns how long a member has been unreachable. One that the autopilot has declared lost is overdue at once.</summary>
     private long AwayFor(Instant now, ReplicaId id)
     {
-        if (IsReachable(id))
+        if (_peers.HasAnnounced(id))
             return 0;
         bool isLost = member.Managed?.Autopilot.IsLost(id) == true;
         Mutants.Swap(Mutant.LostReplicasWait, ref isLost, false);
@@ -218,7 +220,7 @@ internal sealed class GroupPlanner(
         {
             if (group.IsForced)
                 return "";
-            string awaited = StalledPartitions.Of(group, id => !IsReachable(id), static (_, _) => false);
+            string awaited = StalledPartitions.Of(group, id => !_peers.HasAnnounced(id), static (_, _) => false);
             if (awaited.Length > 0)
                 return $"{awaited}. Only if that cannot be: quorate groups delete {group.Name} --force";
             int[] stuck =
@@ -236,7 +238,7 @@ internal sealed class GroupPlanner(
         if (waits.Length == 0)
             waits = StalledPartitions.OfLostQuorums(group, group.Partitions.Select(p => member.Health.Survey.Of(group, p)));
         if (waits.Length == 0)
-            waits = StalledPartitions.Of(group, id => !IsReachable(id), IsClosed);
+            waits = StalledPartitions.Of(group, id => !_peers.HasAnnounced(id), IsClosed);
         return string.Join("; ", new[] { waits, planner.TroubleOf(group), ClosedOf(group) }.Where(static reason => reason.Length > 0));
         bool IsClosed(ReplicaId id, int partition) => member.Groups!.CloseReasonOf(id, partition) is not null;
     }
@@ -274,7 +276,7 @@ internal sealed class GroupPlanner(
         bool canFinish = offered.All(p => p.Formed.Members.All(m => p.Reported.Contains(m.Id.Value) || CanConfirm(m)));
         string progress = $"offered {offered[0].Number}, confirmed {offered.Sum(static p => p.Reported.Count)}";
         return LastsFor(now, what, progress, canFinish ? SlowMicros : StuckMicros);
-        bool CanConfirm(ConfiguredMember m) => IsReachable(m.Id) && members.Names(m.Id, m.Directory);
+        bool CanConfirm(ConfiguredMember m) => _peers.HasAnnounced(m.Id) && members.Names(m.Id, m.Directory);
     }
 
     /// <summary>Determines whether no partition of the group can still confirm a lock.</summary>
@@ -365,16 +367,17 @@ internal sealed class GroupPlanner(
             return false;
         var members = Undrained(group);
         bool mayStartSmall =
-            member.Rules.Level >= Since.ReplicaCounts && members.Members.All(m => IsReachable(m.Id) || AwayFor(now, m.Id) >= SettleMicros);
+            member.Rules.Level >= Since.ReplicaCounts
+            && members.Members.All(m => _peers.HasAnnounced(m.Id) || AwayFor(now, m.Id) >= SettleMicros);
         var (plan, trouble) = reason is not null
             ? new PlacementPlan([], reason)
             : Placement.Of(
                 group,
                 members,
-                IsReachable,
+                _peers.HasAnnounced,
                 catalog.Groups,
                 catalog.Next,
-                new Sites(LabelsOf),
+                new Sites(_peers.LabelsOf),
                 mayStartSmall,
                 member.Rules.Level
             );
@@ -416,10 +419,10 @@ internal sealed class GroupPlanner(
         var plan = Placement.Of(
             wanted,
             stores.MembersFor(group),
-            id => IsReachable(id) && !group.Drained.Contains(id.Value),
+            id => _peers.HasAnnounced(id) && !group.Drained.Contains(id.Value),
             [.. others],
             catalog.Next,
-            new Sites(LabelsOf),
+            new Sites(_peers.LabelsOf),
             level: member.Rules.Level
         );
         losses.Lacks[p.Number] = plan.Missing;
@@ -458,12 +461,6 @@ internal sealed class GroupPlanner(
             return hold;
         }
     }
-
-    /// <summary>Determines whether a member is linked and has announced its labels.</summary>
-    public bool IsReachable(ReplicaId id) => id == member.Options.Self || (member.Mesh.IsUp(id) && member.Facts.HasAnnounced(id));
-
-    private IReadOnlyList<Label> LabelsOf(ReplicaId id) =>
-        id == member.Options.Self ? member.Options.Labels : member.Facts.Of(id)?.Labels ?? [];
 
     /// <summary>Returns an error that names a member whose release has no groups, or <see langword="null"/>.</summary>
     public string? ValidateGroupSupport()

@@ -1,3 +1,4 @@
+using Quorate.Runtime.Sessions;
 using Quorate.Storage;
 using Quorate.Wire;
 
@@ -13,37 +14,38 @@ namespace Quorate.Runtime.Groups;
 ///    data (partitions.md §4.5).
 /// </code>
 /// </summary>
-internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io)
+internal sealed class GroupStores(MemberStore own, SessionHost sessions, PeerRuns linked, PartitionIO io)
 {
-    private MemberStore? _memory = member.Options.MemorySeeds.Length > 0 ? OpenMemory(member, io) : null; // otherwise opened on first use
+    private MemberStore? _memory; // opened on first use
+    private bool _hasSeeds;
     private bool _isClosed;
     private bool _isRefused;
 
     public static bool Knows(string storage) => storage is GroupRow.Disk or GroupRow.Mapped or GroupRow.Memory;
 
     /// <summary>Gets a counter that grows whenever an assignment is persisted at any level.</summary>
-    public long SavedAssignments => member.Store.Assignments.Saved + (Mapped?.Assignments.Saved ?? 0) + (_memory?.Assignments.Saved ?? 0);
+    public long SavedAssignments => own.Assignments.Saved + (Mapped?.Assignments.Saved ?? 0) + (_memory?.Assignments.Saved ?? 0);
 
     public IEnumerable<ReplicaAssignment> Assignments =>
-        member.Store.Assignments.All.Concat(Mapped?.Assignments.All ?? []).Concat(_memory?.Assignments.All ?? []);
+        own.Assignments.All.Concat(Mapped?.Assignments.All ?? []).Concat(_memory?.Assignments.All ?? []);
 
     /// <summary>Gets a value indicating whether a mapped or in-memory store is open.</summary>
     public bool HasVolatile => Mapped is not null || _memory is not null;
 
     public MemberStore? Memory => _memory;
 
-    private MemberStore? Mapped => member.Store.Mapped;
+    private MemberStore? Mapped => own.Mapped;
 
-    private IdentityFile Own => member.Store.Identity;
+    private IdentityFile Identity => own.Identity;
 
     public ReplicaAssignment? FindAssignment(int partition) =>
-        member.Store.Assignments.Find(partition) ?? Mapped?.Assignments.Find(partition) ?? _memory?.Assignments.Find(partition);
+        own.Assignments.Find(partition) ?? Mapped?.Assignments.Find(partition) ?? _memory?.Assignments.Find(partition);
 
     /// <summary>Gets the store that holds an assigned partition.</summary>
     public MemberStore StoreOf(int partition) =>
         Mapped?.Assignments.Find(partition) is not null ? Mapped
         : _memory?.Assignments.Find(partition) is not null ? _memory
-        : member.Store;
+        : own;
 
     /// <summary>
     /// Gets or opens the store of a group. If that fails, logs the error and returns <see langword="null"/>; the caller may retry.
@@ -51,12 +53,12 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
     public MemberStore? FindStore(GroupRow group)
     {
         if (group.Storage == GroupRow.Memory)
-            return _memory ??= OpenMemory(member, io);
+            return _memory ??= OpenMemory();
         if (group.Storage != GroupRow.Mapped)
-            return member.Store;
+            return own;
         try
         {
-            return member.Store.OpenMapped();
+            return own.OpenMapped();
         }
         catch (Exception no) when (no is DiskException or StorageRefusal)
         {
@@ -78,23 +80,23 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
     /// Determines whether a starting replica has all that it ever acknowledged. In memory, only a restored one starts with a snapshot.
     /// </summary>
     public bool IsComplete(MemberStore store, int partition) =>
-        SurvivesRestart(store) || (member.Options.MemorySeeds.Length > 0 && !store.Snapshots.Newest(partition).Snapshot.IsNone);
+        SurvivesRestart(store) || (_hasSeeds && !store.Snapshots.Newest(partition).Snapshot.IsNone);
 
     /// <summary>Determines whether a store can lose its data, and so change its directory id, in a restart or reboot.</summary>
-    public bool IsVolatile(MemberStore store) => store != member.Store;
+    public bool IsVolatile(MemberStore store) => store != own;
 
     /// <summary>Gets the directory ids of the peers at a store's level.</summary>
     public PeerRuns LinkedOf(MemberStore store) =>
-        store == member.Store ? linked
+        store == own ? linked
         : store == _memory ? linked.InMemory!
         : linked.Mapped!;
 
-    public ulong DirectoryOf(GroupRow group) => linked.AtLevelOf(group).NameOf(Own.Directory, Own.Run);
+    public ulong DirectoryOf(GroupRow group) => linked.AtLevelOf(group).NameOf(Identity.Directory, Identity.Run);
 
     /// <summary>Gets the root's members, with their directory ids at the group's storage level where these are known.</summary>
     public ClusterConfiguration MembersFor(GroupRow group)
     {
-        var root = member.Sessions.Configuration;
+        var root = sessions.Configuration;
         var at = linked.AtLevelOf(group);
         if (at == linked)
             return root;
@@ -103,7 +105,7 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
                 m with
                 {
                     Directory =
-                        m.Id == Own.Self ? DirectoryOf(group)
+                        m.Id == Identity.Self ? DirectoryOf(group)
                         : at.DirectoryOf(m.Id) is not 0 and var known ? known
                         : m.Directory,
                 }
@@ -129,18 +131,23 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
         _memory?.Dispose();
     }
 
-    private static MemberStore OpenMemory(Member member, PartitionIO io)
+    /// <summary>Loads the restored partitions of storage level memory, if there are any.</summary>
+    public void LoadSeeds(string[] paths, Instant now)
     {
-        var own = member.Store.Identity;
-        var options = member.Store.Journal.Options with
+        _hasSeeds = paths.Length > 0;
+        if (_hasSeeds)
+            Bootstrap.MemorySeeds.Load(io.Disk, paths, now, _memory ??= OpenMemory());
+    }
+
+    private MemberStore OpenMemory()
+    {
+        var options = own.Journal.Options with
         {
             Level = StorageLevel.Memory,
-            DerivedIdentity = (DirectoryIds.InMemory(own.Directory, own.Run), own.Run),
+            DerivedIdentity = (DirectoryIds.InMemory(Identity.Directory, Identity.Run), Identity.Run),
             Prepared = false,
             HasUnreplicatedRecords = false,
         };
-        var store = MemberStore.Open(member.Disk, options, io.Seed, io.Notes);
-        Bootstrap.MemorySeeds.Load(member, store);
-        return store;
+        return MemberStore.Open(io.Disk, options, io.Seed, io.Notes);
     }
 }

@@ -1,3 +1,4 @@
+using Quorate.Runtime.Membership;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
@@ -6,7 +7,7 @@ namespace Quorate.Runtime.Groups;
 /// Transfers the leadership of each partition to its preferred member, so that leaders are spread evenly (partitions.md §6), and away from
 /// a full or slow disk (§5). While the preferred member is unreachable, the others share its partitions.
 /// </summary>
-internal sealed class LeaderBalancer(Member member)
+internal sealed class LeaderBalancer(PeerView peers, PeerLoads loads, GroupHost groups)
 {
     /// <summary>How long a member leads before it transfers to the preferred leader.</summary>
     private const long SettleMicros = 2_000_000;
@@ -25,7 +26,7 @@ internal sealed class LeaderBalancer(Member member)
     public void Check(Instant now, Partition partition, GroupPartition row)
     {
         var sessions = partition.Sessions;
-        if (_substituted.Count > 0 && IsReachable(Placement.Preferred(row)))
+        if (_substituted.Count > 0 && peers.IsLinked(Placement.Preferred(row)))
             _substituted.Remove(partition.Number);
         // A new leader would begin the wait after a recovery again (RecoveryHoldBack).
         if (!sessions.Leading || (sessions.Table.HoldBack is not null && !sessions.LowSpace))
@@ -37,11 +38,11 @@ internal sealed class LeaderBalancer(Member member)
         Mutants.Swap(Mutant.FullMemberLeadsPartitions, ref isFull, false);
         bool isUnfit = isFull || sessions.IsDiskBehind;
         var successor = isUnfit ? sessions.BestVoterWithSpace() : Placement.Preferred(row);
-        bool standsIn = !isUnfit && !IsReachable(successor);
+        bool standsIn = !isUnfit && !peers.IsLinked(successor);
         Mutants.Swap(Mutant.NobodyStandsIn, ref standsIn, false);
         if (standsIn)
-            successor = _substituted.Contains(partition.Number) ? ReplicaId.None : Placement.Preferred(row, IsReachable);
-        bool mustTransfer = isUnfit || row.Outgoing?.Id == member.Options.Self;
+            successor = _substituted.Contains(partition.Number) ? ReplicaId.None : Placement.Preferred(row, peers.IsLinked);
+        bool mustTransfer = isUnfit || row.Outgoing?.Id == peers.Self;
         if (!MayTakeOver(successor, partition) || (!mustTransfer && HasSlowDisk(successor)))
             _handOverAt.Remove(partition.Number);
         else if (!_handOverAt.TryGetValue(partition.Number, out long at))
@@ -55,19 +56,17 @@ internal sealed class LeaderBalancer(Member member)
         }
     }
 
-    private bool IsReachable(ReplicaId id) => id == member.Options.Self || member.Mesh.IsUp(id);
-
     /// <summary>Determines whether a member reports slow syncs. Its election would interrupt the partition for several of them.</summary>
-    private bool HasSlowDisk(ReplicaId id) => member.Loads.Of(id)?.Measured.SlowSyncMicros > 0;
+    private bool HasSlowDisk(ReplicaId id) => loads.Of(id)?.Measured.SlowSyncMicros > 0;
 
     private bool MayTakeOver(ReplicaId successor, Partition partition)
     {
-        if (successor.IsNone || successor == member.Options.Self || !member.Mesh.IsUp(successor))
+        if (successor.IsNone || successor == peers.Self || !peers.IsLinked(successor))
             return false;
-        bool isClosed = member.Groups!.CloseReasonOf(successor, partition.Number) is not null;
+        bool isClosed = groups.CloseReasonOf(successor, partition.Number) is not null;
         Mutants.Swap(Mutant.HandedToWhoIsClosed, ref isClosed, false);
         return !isClosed
-            && member.Facts.Of(successor) is not { LowSpace: true }
+            && peers.FactOf(successor) is not { LowSpace: true }
             && partition.Sessions.ReportOf(successor).Applied + MaxBehind >= partition.Sessions.AppliedIndex;
     }
 }

@@ -1,5 +1,6 @@
 using Quorate.Runtime.Health;
 using Quorate.Runtime.Membership;
+using Quorate.Runtime.Sessions;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
@@ -8,7 +9,15 @@ namespace Quorate.Runtime.Groups;
 /// Moves all replicas away from a member before an operator removes it, or cancels that (partitions.md §4.3). The answers are written to
 /// the audit log, so their wording is frozen.
 /// </summary>
-internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClient client, GroupAdmission admission)
+internal sealed class MemberDrains(
+    Partition root,
+    PeerView peers,
+    RulesMonitor rules,
+    ClusterSurvey survey,
+    ICatalog catalog,
+    InternalClient client,
+    GroupAdmission admission
+)
 {
     /// <summary>The drains that were admitted, with the numbers of their commands, which may not be applied yet.</summary>
     private readonly List<(byte Id, long Command)> _starting = [];
@@ -21,7 +30,7 @@ internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClie
         string? unshared = holding.Count == 0 ? ValidateGossipHandover(id) : null;
         if (holding.Count == 0 && unshared is null)
             return null;
-        if (member.Membership.Validate(MembershipChange.Remove, id, "") is { } refusal)
+        if (root.Membership.Validate(MembershipChange.Remove, id, "") is { } refusal)
             return refusal;
         if (unshared is not null)
             return ChangeError.Draining(id, $": {unshared}. Repeat this command until it succeeds");
@@ -57,8 +66,7 @@ internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClie
     /// <summary>Explains why a running member may have gossip data that no other has. It cannot hand that over once removed.</summary>
     private string? ValidateGossipHandover(ReplicaId id)
     {
-        var survey = member.Health.Survey;
-        if (!survey.IsReachable(id))
+        if (!peers.HasAnnounced(id))
             return null;
         foreach (var group in catalog.Groups)
         {
@@ -88,10 +96,10 @@ internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClie
     /// <param name="areGoneForGood">Whether a removed directory never returns, so that partitions need not remember it either.</param>
     public void ForgetRemovedMembers(bool areGoneForGood)
     {
-        bool IsRemoved(byte id) => member.Sessions.Configuration.Find(new ReplicaId(id)) is null;
+        bool IsRemoved(byte id) => root.Sessions.Configuration.Find(new ReplicaId(id)) is null;
         if (catalog.Groups.SelectMany(static g => g.Drained).FirstOrDefault(IsRemoved) is not 0 and var drained)
             Drain(new ReplicaId(drained), drains: false);
-        else if (areGoneForGood && member.Rules.Level >= Since.Autopilot)
+        else if (areGoneForGood && rules.Level >= Since.Autopilot)
             foreach (var group in catalog.Groups)
                 Prune(group, [.. group.Partitions.SelectMany(static p => p.Left).Select(static left => left.Id.Value).Where(IsRemoved)]);
     }
@@ -111,7 +119,7 @@ internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClie
     public void Keep(ReplicaId id, Action<ChangeError?> answer)
     {
         var unknown = ChangeError.Unknown("the leader changed before the drain was cancelled: repeat this command");
-        if (member.Membership.Validate(MembershipChange.Keep, id, "") is { } refusal)
+        if (root.Membership.Validate(MembershipChange.Keep, id, "") is { } refusal)
             answer(refusal);
         else if (catalog.Groups.Count == 0)
             answer(null);

@@ -2,6 +2,7 @@ using Quorate.Protocols.MultiPaxos;
 using Quorate.Protocols.PrimaryBackup;
 using Quorate.Protocols.Quorums;
 using Quorate.Protocols.Zab;
+using Quorate.Runtime.Membership;
 using Quorate.Storage;
 using Quorate.Transport;
 using Quorate.Wire;
@@ -22,7 +23,14 @@ namespace Quorate.Runtime.Groups;
 ///    replica is gone, the partition restarts if the others are empty. Otherwise an operator may promote one.
 /// </code>
 /// </summary>
-internal sealed class PartitionLossDetector(Member member, ICatalog catalog, InternalClient client, GroupStores stores)
+internal sealed class PartitionLossDetector(
+    Partition root,
+    PeerView peers,
+    Mesh mesh,
+    ICatalog catalog,
+    InternalClient client,
+    GroupStores stores
+)
 {
     private const long CheckIntervalMicros = 250_000;
 
@@ -42,9 +50,9 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
     /// <summary>Determines whether a member is drained or removed and not running, so that its volatile data is gone.</summary>
     public bool IsGivenUp(GroupRow group, ReplicaId id)
     {
-        bool isRemoved = group.Drained.Contains(id.Value) || member.Sessions.Configuration.Find(id) is null;
+        bool isRemoved = group.Drained.Contains(id.Value) || root.Sessions.Configuration.Find(id) is null;
         Mutants.Swap(Mutant.RemovedMemberAwaited, ref isRemoved, false);
-        return isRemoved && !IsReachable(id);
+        return isRemoved && !peers.IsLinked(id);
     }
 
     private static bool IsWatched(GroupRow group) => group is { State: GroupState.Listed, IsVolatile: true };
@@ -71,7 +79,7 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
         _next = now.Micros + CheckIntervalMicros;
         if (stores.HasVolatile)
             Report(now, here);
-        if (!member.Sessions.Leading)
+        if (!root.Sessions.Leading)
         {
             _reportedAt.Clear();
             _lostSince.Clear();
@@ -117,9 +125,9 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
                 return head + "when no client can believe any more in what it held there";
             if (!group.IsVolatile || !MembersOf(p).Any(id => HasReported(p, id)))
                 continue;
-            if (group.Protocol == GroupRow.PrimaryBackup && MembersOf(p).Any(id => !HasReported(p, id) && IsReachable(id)))
+            if (group.Protocol == GroupRow.PrimaryBackup && MembersOf(p).Any(id => !HasReported(p, id) && peers.IsLinked(id)))
                 continue;
-            var missing = MembersOf(p).Where(id => !IsReachable(id) && !IsGivenUp(group, id)).ToList();
+            var missing = MembersOf(p).Where(id => !peers.IsLinked(id) && !IsGivenUp(group, id)).ToList();
             string away = string.Join(" or ", missing.Select(static id => $"member {id.Value}"));
             if (away.Length > 0)
                 return head
@@ -141,22 +149,22 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
         foreach (var group in catalog.Groups)
             if (IsWatched(group))
                 lost.AddRange(group.Partitions.Where(HasNothing).Select(static p => p.Number));
-        var leader = member.Status.Leader;
+        var leader = root.Status.Leader;
         if (lost.Count == 0 || leader.IsNone)
             return;
-        if (leader == member.Options.Self)
+        if (leader == peers.Self)
             foreach (int partition in lost)
                 _reportedAt[(partition, leader.Value)] = now.Micros;
-        else if (member.Mesh.Begin(leader, FrameKind.Losses) is { } w)
+        else if (mesh.Begin(leader, FrameKind.Losses) is { } w)
         {
             w.Int32(lost.Count);
             foreach (int partition in lost)
                 w.Int32(partition);
-            member.Mesh.End(leader);
+            mesh.End(leader);
         }
     }
 
-    private bool HasNothing(GroupPartition p) => p.Names(member.Options.Self) && stores.FindAssignment(p.Number) is null;
+    private bool HasNothing(GroupPartition p) => p.Names(peers.Self) && stores.FindAssignment(p.Number) is null;
 
     private bool HasLostQuorum(Partition partition, MemberStore store)
     {
@@ -208,8 +216,6 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
 
     private bool IsEmpty(GroupPartition p) =>
         catalog.ViewOf(p.Number) is { } row && CatalogedViews.Instance.HasEnded(row, static _ => false);
-
-    private bool IsReachable(ReplicaId id) => id == member.Options.Self || member.Mesh.IsUp(id);
 
     private bool HasReported(GroupPartition p, ReplicaId id) => _reportedAt.ContainsKey((p.Number, id.Value));
 

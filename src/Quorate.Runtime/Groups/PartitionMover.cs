@@ -1,4 +1,5 @@
 using Quorate.Runtime.Membership;
+using Quorate.Transport;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
@@ -7,7 +8,7 @@ namespace Quorate.Runtime.Groups;
 /// Changes the configuration of a led partition to match the catalog, one step at a time, as <see cref="MoveSequencer"/> decides. A step that
 /// is refused or lost is retried at the next check.
 /// </summary>
-internal sealed class PartitionMover(Member member, InternalClient client)
+internal sealed class PartitionMover(PeerView peers, Mesh mesh, InternalClient client, bool isManaged)
 {
     private const long HandOverMicros = 2_000_000;
 
@@ -38,7 +39,7 @@ internal sealed class PartitionMover(Member member, InternalClient client)
         bool isCommitted = sessions.ConfigurationIndex == status.ConfigurationIndex;
         var leader = LeaderOf(partition);
         leader.Sequencer.IsFresh = leader.BarrierCommand > 0 && client.Answered >= leader.BarrierCommand;
-        var (step, who) = leader.Sequencer.Next(row, present, status.ConfigurationIndex, isCommitted, sessions.Self, member.Mesh.IsUp);
+        var (step, who) = leader.Sequencer.Next(row, present, status.ConfigurationIndex, isCommitted, sessions.Self, mesh.IsUp);
         switch (step)
         {
             // Unlike an addition to the root, this needs no address, because the members are already linked.
@@ -88,8 +89,8 @@ internal sealed class PartitionMover(Member member, InternalClient client)
     private void Promote(Partition partition, ReplicaId id)
     {
         var present = partition.Sessions.Configuration;
-        var absent = Array.FindAll(present.Members, m => m.Voter && member.DirectoryOf(m.Id) == 0);
-        bool isSafe = member.Managed is null || Joining.Autopilot.IsPromotionSafe(present.VoterCount - absent.Length, present.VoterCount);
+        var absent = Array.FindAll(present.Members, m => m.Voter && peers.DirectoryOf(m.Id) == 0);
+        bool isSafe = !isManaged || Joining.Autopilot.IsPromotionSafe(present.VoterCount - absent.Length, present.VoterCount);
         Mutants.Swap(Mutant.ReplicaPromotionNeedsNewVoter, ref isSafe, true);
         if (isSafe)
             partition.Membership.Change(MembershipChange.Promote, id, "", static _ => { });

@@ -13,7 +13,7 @@ namespace Quorate.Runtime.Groups;
 /// 3. Each member passes the newest applied view to its replicas after each request, and whenever the view changes.
 /// </code>
 /// </summary>
-internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, InternalClient client)
+internal sealed class PrimaryCoordinator(Partition root, Mesh mesh, ICatalog catalog, InternalClient client)
 {
     /// <summary>The time without reports after which a replica counts as failed.</summary>
     private const long ReportTimeoutMicros = 250_000;
@@ -28,7 +28,7 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
     private long _checkedVersion = -1;
     private bool _isNeeded; // some group uses primary-backup
 
-    public long NextWake => _notified.Count > 0 && member.Sessions.Leading ? _next : Instant.Never;
+    public long NextWake => _notified.Count > 0 && root.Sessions.Leading ? _next : Instant.Never;
 
     /// <summary>Handles a request from a local replica.</summary>
     public void Ask(Instant now, int partition, in Payload query)
@@ -97,8 +97,8 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
     /// <summary>Adds the members' addresses from the root, because a view has none.</summary>
     private ClusterConfiguration WithAddresses(ClusterConfiguration assignments)
     {
-        var root = member.Sessions.Configuration;
-        return new(assignments.Members.Select(m => m with { Address = root.Find(m.Id)?.Address ?? m.Address }));
+        var cluster = root.Sessions.Configuration;
+        return new(assignments.Members.Select(m => m with { Address = cluster.Find(m.Id)?.Address ?? m.Address }));
     }
 
     /// <summary>Checks for failed primaries if this member leads the root.</summary>
@@ -109,7 +109,7 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
         _next = now.Micros + CheckIntervalMicros;
         if (!client.IsBusy)
             _asked.Clear();
-        if (!member.Sessions.Leading)
+        if (!root.Sessions.Leading)
         {
             _watches.Clear();
             _proposed.Clear();
@@ -181,20 +181,20 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
 
     private void Report(Instant now, int partition, ViewRequest request, ReadOnlySpan<byte> bytes)
     {
-        var leader = member.Status.Leader;
-        if (leader == member.Options.Self)
+        var leader = root.Status.Leader;
+        if (leader == root.Sessions.Self)
             OnReport(now, partition, request);
-        else if (!leader.IsNone && member.Mesh.Begin(leader, FrameKind.Reports) is { } w)
+        else if (!leader.IsNone && mesh.Begin(leader, FrameKind.Reports) is { } w)
         {
             w.Int32(partition);
             w.Sized(bytes);
-            member.Mesh.End(leader);
+            mesh.End(leader);
         }
     }
 
     private void OnReport(Instant now, int partition, ViewRequest request)
     {
-        if (member.Sessions.Leading)
+        if (root.Sessions.Leading)
             WatchOf(now, partition).Receive(now.Micros, request);
     }
 

@@ -1,3 +1,4 @@
+using Quorate.Runtime.Membership;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
@@ -5,7 +6,7 @@ namespace Quorate.Runtime.Groups;
 /// <summary>
 /// Detects partitions whose deletion cannot finish, because the members that must confirm it are permanently lost (partitions.md §4.8).
 /// </summary>
-internal sealed class StuckDeletions(Member member, ICatalog catalog, GroupStores stores, PrimaryCoordinator primaries)
+internal sealed class StuckDeletions(PeerView peers, ICatalog catalog, GroupStores stores, PrimaryCoordinator primaries)
 {
     /// <summary>
     /// Refuses a forced deletion that the reachable members can finish without force, and otherwise returns null.
@@ -29,7 +30,7 @@ internal sealed class StuckDeletions(Member member, ICatalog catalog, GroupStore
         List<byte> emptied = ends ? [.. p.Emptied] : [];
         foreach (var m in stores.MembersFor(group).Members)
         {
-            if (m.Id != member.Options.Self && !member.Mesh.IsUp(m.Id))
+            if (!peers.IsLinked(m.Id))
                 continue;
             if (p.Names(m.Id, p.DirectoryOf(m.Id, m.Directory)))
                 reported.Add(m.Id.Value);

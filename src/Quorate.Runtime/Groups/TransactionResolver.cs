@@ -1,3 +1,5 @@
+using Quorate.Runtime.Membership;
+using Quorate.Runtime.Sessions;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;
@@ -11,7 +13,13 @@ namespace Quorate.Runtime.Groups;
 /// 3. The root's leader does this for partitions that are not in the catalog, because they are gone or never existed.
 /// </code>
 /// </summary>
-internal sealed class TransactionResolver(Member member, ICatalog catalog, InternalClient root)
+internal sealed class TransactionResolver(
+    SessionHost rootSessions,
+    RulesMonitor rules,
+    ICatalog catalog,
+    InternalClient root,
+    IEventLog eventLog
+)
 {
     private const long CheckIntervalMicros = 50_000;
 
@@ -57,21 +65,22 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
         foreach (var partition in here.Active)
             _hasPrepared |= MachineOf(partition).HasPrepared;
         if (now.Micros >= _next)
-            Check(now, here.All);
+            Check(now, here);
         if (_led.Count == 0)
             return; // enumerating allocates
         foreach (var (number, led) in _led)
             here.Find(number)?.Guarded((led.Client, now), static (_, call) => call.Client.Poll(call.now));
     }
 
-    private void Check(Instant now, IReadOnlyList<Partition> here)
+    private void Check(Instant now, OpenPartitions open)
     {
+        var here = open.All;
         _next = now.Micros + CheckIntervalMicros;
         _decided.Clear();
         if (now.Micros >= _nextScan && !root.IsPending(_lastFinished))
             Scan(now, here);
         if (_led.Count > 0 || _histories.Count > here.Count)
-            ForgetAbsent(member.Groups!);
+            ForgetAbsent(open);
         if (!_hasPrepared && _decided.Count == 0)
             return; // a version matters only if it was recorded after a transaction was prepared
         for (int i = 0; i < here.Count; i++)
@@ -88,10 +97,10 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
     private void Scan(Instant now, IReadOnlyList<Partition> here)
     {
         _nextScan = now.Micros + ScanMicros;
-        bool leadsRoot = member.Sessions is { Leading: true, Serving: true };
+        bool leadsRoot = rootSessions is { Leading: true, Serving: true };
         if (leadsRoot || here.Count > 0)
             catalog.CollectDecided(_rootSeen, _decided);
-        _rootSeen = member.Sessions.LastZxid;
+        _rootSeen = rootSessions.LastZxid;
         if (leadsRoot && _decided.Count > 0)
             ReportUnlisted();
     }
@@ -110,11 +119,11 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
         }
     }
 
-    private void ForgetAbsent(GroupHost host)
+    private void ForgetAbsent(OpenPartitions open)
     {
-        foreach (int gone in _led.Keys.Where(n => host.Find(n) is not { } p || !Leads(p)).ToArray())
+        foreach (int gone in _led.Keys.Where(n => open.Find(n) is not { } p || !Leads(p)).ToArray())
             _led.Remove(gone);
-        foreach (int gone in _histories.Keys.Where(n => host.Find(n) is null).ToArray())
+        foreach (int gone in _histories.Keys.Where(n => open.Find(n) is null).ToArray())
             _histories.Remove(gone);
     }
 
@@ -170,7 +179,7 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
     private Led LedOf(Partition partition)
     {
         if (!_led.TryGetValue(partition.Number, out var led))
-            _led.Add(partition.Number, led = new Led(new InternalClient(partition.Sessions, member.Rules)));
+            _led.Add(partition.Number, led = new Led(new InternalClient(partition.Sessions, rules)));
         return led;
     }
 
@@ -195,7 +204,7 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
         if (id == _reported)
             return;
         _reported = id;
-        member.Notes.Log(
+        eventLog.Log(
             LogEvent.TransactionStuck,
             2,
             $"partition {partition} cannot finish transaction {id}, whose rows stay locked. "

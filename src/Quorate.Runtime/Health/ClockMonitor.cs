@@ -1,10 +1,11 @@
 using System.Globalization;
+using Quorate.Runtime.Membership;
 using Quorate.Runtime.Sessions;
 
 namespace Quorate.Runtime.Health;
 
 /// <summary>Reports wall clocks that differ from each other or from the log, in the status, the log and the metrics (time.md §3).</summary>
-internal sealed class ClockMonitor(Member member)
+internal sealed class ClockMonitor(SessionHost root, IReadOnlyList<Partition> partitions, PeerLoads loads, IEventLog eventLog)
 {
     /// <summary>How long the status reports that log time is ahead. That can last for years, and an operator cannot change it.</summary>
     private const long LogAheadMicros = 600_000_000;
@@ -20,56 +21,48 @@ internal sealed class ClockMonitor(Member member)
 
     public IReadOnlyList<string> Warnings { get; private set; } = [];
 
-    private ClusterClock Clock => member.Sessions.Time.Clock;
+    private ClusterClock Clock => root.Time.Clock;
 
     /// <summary>Compares the clocks. It runs about once per second.</summary>
-    public void Check()
+    public void Check(Instant now)
     {
-        if (!member.Formed)
-            return;
-        Clock.Compare(member.Options.Self, member.Sessions.Configuration);
+        Clock.Compare(root.Self, root.Configuration);
         CheckMembers();
-        CheckLog();
+        CheckLog(now);
         var warnings = _skewed.Select(DescribeSkew);
-        Warnings = [.. member.Now.Micros - _logAheadSince < LogAheadMicros ? warnings.Append(DescribeLog()) : warnings];
+        Warnings = [.. now.Micros - _logAheadSince < LogAheadMicros ? warnings.Append(DescribeLog()) : warnings];
     }
 
     private void CheckMembers()
     {
-        ReplicaId[] reachable =
-        [
-            .. member.Sessions.Configuration.Members.Select(static m => m.Id).Where(id => member.Loads.Of(id) is not null),
-        ];
+        ReplicaId[] reachable = [.. root.Configuration.Members.Select(static m => m.Id).Where(id => loads.Of(id) is not null)];
         ReplicaId[] skewed = [.. reachable.Where(id => ClusterClock.IsSkewed(SkewOf(id)))];
         SkewMillis = reachable.Select(id => Math.Abs(SkewOf(id))).DefaultIfEmpty().Max();
         foreach (var id in skewed.Except(_skewed))
-            member.Notes.Log(LogEvent.ClockSkew, 2, DescribeSkew(id) + ": synchronize the clocks, for example with NTP");
+            eventLog.Log(LogEvent.ClockSkew, 2, DescribeSkew(id) + ": synchronize the clocks, for example with NTP");
         foreach (var id in _skewed.Except(skewed).Intersect(reachable))
-            member.Notes.Log(LogEvent.ClockSkew, 1, $"the clock of member {id.Value} agrees with the others again");
+            eventLog.Log(LogEvent.ClockSkew, 1, $"the clock of member {id.Value} agrees with the others again");
         _skewed = skewed;
     }
 
-    private void CheckLog()
+    private void CheckLog(Instant now)
     {
-        long newest = (member.Groups?.All ?? [])
-            .Select(static p => p.Sessions)
-            .Append(member.Sessions)
-            .Max(static s => s.Table.LogTimeMillis);
+        long newest = partitions.Select(static p => p.Sessions).Append(root).Max(static s => s.Table.LogTimeMillis);
         LogAheadMillis = Math.Max(0, newest - Clock.StampMillis);
         if (!ClusterClock.IsSkewed(LogAheadMillis))
             _logAheadSince = null;
         else if (_logAheadSince is null)
         {
-            _logAheadSince = member.Now.Micros;
-            member.Notes.Log(LogEvent.ClockSkew, 2, DescribeLog() + ". No action is needed if the clocks are right now");
+            _logAheadSince = now.Micros;
+            eventLog.Log(LogEvent.ClockSkew, 2, DescribeLog() + ". No action is needed if the clocks are right now");
         }
     }
 
-    private long SkewOf(ReplicaId id) => Clock.SkewOf(id, id == member.Options.Self);
+    private long SkewOf(ReplicaId id) => Clock.SkewOf(id, id == root.Self);
 
     private string DescribeSkew(ReplicaId id) =>
         $"the clock of member {id.Value} is {Text(Math.Abs(SkewOf(id)))} {(SkewOf(id) > 0 ? "ahead of" : "behind")} "
-        + (Clock.HasMajority ? "the majority's" : $"that of member {member.Options.Self.Value}");
+        + (Clock.HasMajority ? "the majority's" : $"that of member {root.Self.Value}");
 
     private string DescribeLog() => $"the log has a timestamp that is {Text(LogAheadMillis)} in the future, so a clock is or was wrong";
 

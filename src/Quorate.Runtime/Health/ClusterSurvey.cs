@@ -12,8 +12,7 @@ internal sealed class ClusterSurvey(Member member)
 {
     private ReplicaId Self => member.Options.Self;
 
-    /// <summary>Determines whether a member is this one, or is linked and has introduced itself.</summary>
-    public bool IsReachable(ReplicaId id) => id == Self || (member.Mesh.IsUp(id) && member.Facts.HasAnnounced(id));
+    private PeerView Peers => member.PeerView;
 
     /// <summary>Determines whether a member has announced that it or its disk is behind.</summary>
     public bool IsBehindInRoot(ReplicaId id) => id == Self ? member.Health.Lag.IsBehindInRoot : member.Facts.Of(id) is { IsBehind: true };
@@ -76,7 +75,7 @@ internal sealed class ClusterSurvey(Member member)
             .. member.Sessions.Configuration.Members.Select(m =>
                 (
                     m.Id,
-                    !IsReachable(m.Id) ? ReplicaCondition.Unreachable
+                    !Peers.HasAnnounced(m.Id) ? ReplicaCondition.Unreachable
                     : ReportOf(m.Id)?.HasCaughtUp(group.Name, group.Epoch) == false ? ReplicaCondition.Behind
                     : ReplicaCondition.Current
                 )
@@ -96,7 +95,7 @@ internal sealed class ClusterSurvey(Member member)
     /// <summary>Gets a member's report, or <see langword="null"/> if it is unreachable or its release sends none.</summary>
     public MemberReport? ReportOf(ReplicaId id) =>
         id == Self ? member.Health.Report
-        : IsReachable(id) && member.Facts.Has(id, MemberFeatures.Of(Since.HealthReports))
+        : Peers.HasAnnounced(id) && member.Facts.Has(id, MemberFeatures.Of(Since.HealthReports))
             ? member.Facts.Of(id)?.Report ?? MemberReport.Empty
         : null;
 
@@ -104,7 +103,7 @@ internal sealed class ClusterSurvey(Member member)
         configuration.Members.Where(static m => m.Voter || m.Returning);
 
     private bool Leads(ReplicaId id, int partition) =>
-        !id.IsNone && IsReachable(id) && (ReportOf(id) is not { } report || report.Find(partition)?.Leader == id);
+        !id.IsNone && Peers.HasAnnounced(id) && (ReportOf(id) is not { } report || report.Find(partition)?.Leader == id);
 
     private ReplicaId[] FindStalledDisks() =>
         [
@@ -115,19 +114,19 @@ internal sealed class ClusterSurvey(Member member)
 
     private ReplicaCondition InRoot(ConfiguredMember m)
     {
-        ulong directory = member.DirectoryOf(m.Id);
+        ulong directory = Peers.DirectoryOf(m.Id);
         if (directory == 0)
             return ReplicaCondition.Unreachable;
         if (member.History.IsExcluded(0, m.Id))
             return ReplicaCondition.Conflicting;
-        if (!m.Voter || m.Directory != directory || member.RunsOnOlderCopy(m.Id))
+        if (!m.Voter || m.Directory != directory || Peers.RunsOnOlderCopy(m.Id))
             return ReplicaCondition.WithoutVote;
         return IsBehindInRoot(m.Id) || member.DiskSpace.IsFull(m.Id) ? ReplicaCondition.Behind : ReplicaCondition.Current;
     }
 
     private ReplicaCondition InGroup(ConfiguredMember m, GroupRow group, int partition)
     {
-        if (!IsReachable(m.Id))
+        if (!Peers.HasAnnounced(m.Id))
             return ReplicaCondition.Unreachable;
 #if MUTANTS
         if (Mutants.On(Mutant.HealthCountsLinks))

@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Health;
 /// Reports this member's replicas to the other members whenever they change, and drives <see cref="Readiness"/> and
 /// <see cref="EmptiedPartitions"/> (partitions.md §9). No vote, lease or commit depends on anything here.
 /// </summary>
-internal sealed class HealthMonitor(Member member)
+internal sealed class HealthMonitor(Member member, ClusterSurvey survey)
 {
     private const long IntervalMicros = 50_000;
 
@@ -17,11 +17,12 @@ internal sealed class HealthMonitor(Member member)
     private long _next;
     private long _nextLagCheck;
 
-    public ClusterSurvey Survey { get; } = new(member);
-    public Readiness Readiness { get; } = new(member);
+    public ClusterSurvey Survey { get; } = survey;
+    public Readiness Readiness { get; } = new(member.Sessions, member.PeerView, member.Links, survey, member.Notes);
 
-    public OwnLag Lag { get; } = new(member);
-    public QuorumMonitor Quorum { get; } = new(member);
+    public OwnLag Lag { get; } = new(member.RootPartition, member.Facts);
+    public QuorumMonitor Quorum { get; } =
+        new(member.Sessions, member.PeerView, member.Store, member.Options.Instance?.Settings, member.Notes);
     public EmptiedPartitions Emptied { get; } = new(member.Notes);
 
     /// <summary>Gets what this member last reported.</summary>
@@ -30,11 +31,14 @@ internal sealed class HealthMonitor(Member member)
     /// <summary>Runs at the end of a turn. It needs no timer, because a member with groups wakes several times per second.</summary>
     public void Poll(Instant now)
     {
-        Quorum.Poll(now);
+        // Some protocols follow a member before it has won, so knowing a leader is not enough.
+        bool isLeaderless =
+            !member.Serving && now.Micros >= member.Status.MayServeUntilMicros && !member.Links.MayHaveQuorum(member.Status.Leader);
+        Quorum.Poll(now, isLeaderless);
         if (now.Micros >= _nextLagCheck || (Lag.IsBehindInRoot && !Readiness.HasCaughtUp)) // peers must know before this member is ready
         {
             _nextLagCheck = now.Micros + IntervalMicros;
-            Lag.Poll(now);
+            Lag.Poll(now, member.Groups?.All ?? []);
             member.Facts.ResendDropped();
         }
         if (member.Groups is { } groups && (groups.All.Count > 0 || groups.Catalog.Version != 0))
@@ -47,7 +51,7 @@ internal sealed class HealthMonitor(Member member)
                 Emptied.Observe(now, groups.Catalog.Groups); // an old catalog would show old losses
         }
         if (!Readiness.HasCaughtUp && member.Serving)
-            Readiness.Evaluate(now);
+            Readiness.Evaluate(now, member.Groups, member.Managed?.Autopilot.Readiness);
     }
 
     private void UpdateReport(GroupHost groups)

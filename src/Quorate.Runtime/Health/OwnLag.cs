@@ -1,9 +1,11 @@
+using Quorate.Runtime.Membership;
+
 namespace Quorate.Runtime.Health;
 
 /// <summary>
 /// Decides whether this member is so far behind that the others must not count on it, and notifies them (partitions.md §9.1).
 /// </summary>
-internal sealed class OwnLag(Member member)
+internal sealed class OwnLag(Partition root, PeerFacts facts)
 {
     /// <summary>How long a disk still counts as behind afterward. The lag of a slow disk starts again from zero with each sync.</summary>
     private const long DiskHoldMicros = 2 * Limits.MaxDiskLagMicros;
@@ -19,23 +21,23 @@ internal sealed class OwnLag(Member member)
 
     public bool IsBehindInRoot { get; private set; }
 
-    public void Poll(Instant now)
+    public void Poll(Instant now, IReadOnlyList<Partition> partitions)
     {
-        if (IsAnyPartitionBehindOnDisk())
+        if (IsAnyPartitionBehindOnDisk(partitions))
             _diskBehindUntil = now.Micros + DiskHoldMicros;
         IsDiskBehind = now.Micros < _diskBehindUntil;
-        _catchesUpSince = member.Serving || member.Status.Leader.IsNone ? Instant.Never : Math.Min(_catchesUpSince, now.Micros);
+        _catchesUpSince = root.Sessions.Serving || root.Status.Leader.IsNone ? Instant.Never : Math.Min(_catchesUpSince, now.Micros);
         bool isBehind = IsDiskBehind || _catchesUpSince <= now.Micros - CatchUpMicros;
         if (isBehind != IsBehindInRoot)
-            member.Facts.AnnounceBehind(isBehind);
+            facts.AnnounceBehind(isBehind);
         IsBehindInRoot = isBehind;
     }
 
-    private bool IsAnyPartitionBehindOnDisk()
+    private bool IsAnyPartitionBehindOnDisk(IReadOnlyList<Partition> partitions)
     {
-        for (int i = 0; i < member.Groups?.All.Count; i++)
-            if (member.Groups.All[i].Sessions.IsDiskBehind)
+        for (int i = 0; i < partitions.Count; i++)
+            if (partitions[i].Sessions.IsDiskBehind)
                 return true;
-        return member.Sessions.IsDiskBehind;
+        return root.Sessions.IsDiskBehind;
     }
 }

@@ -93,7 +93,7 @@ internal sealed class PeerLinks(Member member, OtherClusters otherClusters, Sess
     /// <summary>Lists the pairs of reachable members that need a link, but are not linked in both directions.</summary>
     public IEnumerable<(ReplicaId First, ReplicaId Second)> BrokenPairs()
     {
-        ReplicaId[] reachable = [.. member.KnownConfiguration.Members.Select(static m => m.Id).Where(id => id == Self || Mesh.IsUp(id))];
+        ReplicaId[] reachable = [.. member.KnownConfiguration.Members.Select(static m => m.Id).Where(member.PeerView.IsLinked)];
         for (int i = 0; i < reachable.Length; i++)
         for (int j = i + 1; j < reachable.Length; j++)
             if (!AreLinked(reachable[i], reachable[j]) && NeedLink(reachable[i], reachable[j]))

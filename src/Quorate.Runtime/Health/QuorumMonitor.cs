@@ -1,5 +1,8 @@
 using System.Globalization;
 using Quorate.Protocols.Quorums;
+using Quorate.Runtime.Joining;
+using Quorate.Runtime.Membership;
+using Quorate.Runtime.Sessions;
 using Quorate.Storage;
 
 namespace Quorate.Runtime.Health;
@@ -8,7 +11,7 @@ namespace Quorate.Runtime.Health;
 /// Logs and describes what to do when no leader can be elected, because voters returned without their data (storage.md §5) or remain
 /// unreachable. The advice matters, because the operator may be about to delete the last copy.
 /// </summary>
-internal sealed class QuorumMonitor(Member member)
+internal sealed class QuorumMonitor(SessionHost root, PeerView peers, MemberStore store, JoinSettings? joining, IEventLog eventLog)
 {
     /// <summary>
     /// How long there must be no leader before the quorum is reported lost. The known configuration may be outdated, and a leader would
@@ -25,7 +28,7 @@ internal sealed class QuorumMonitor(Member member)
     private const string AlsoAdvice = "with `--also DIR` for the directory of each other member that has data";
 
     private Lasting _lost = new(LostMicros);
-    private Lasting _away = new(member.Options.Instance is null ? AwayMicros : InstanceAwayMicros);
+    private Lasting _away = new(joining is null ? AwayMicros : InstanceAwayMicros);
     private bool _lostLogged;
     private bool _awayLogged;
 
@@ -36,7 +39,7 @@ internal sealed class QuorumMonitor(Member member)
     /// configuration, so it cannot tell while a voter is unreachable.
     /// </summary>
     public string Loss =>
-        _lost.HasLasted && (HoldsData || Voters.All(IsReachable))
+        _lost.HasLasted && (HoldsData || Voters.All(IsLinked))
             ? $"the quorum is permanently lost: {Named(Voters.Where(IsUnusable))} came back without current data, and the remaining voters "
                 + $"are too few. Do not empty any data directory. {NextStep}"
             : "";
@@ -52,26 +55,26 @@ internal sealed class QuorumMonitor(Member member)
     {
         get
         {
-            var known = member.KnownConfiguration;
-            Mutants.Swap(Mutant.LossJudgedByAppliedConfiguration, ref known, member.Sessions.Configuration);
+            var known = peers.KnownConfiguration;
+            Mutants.Swap(Mutant.LossJudgedByAppliedConfiguration, ref known, root.Configuration);
             return known;
         }
     }
 
     private IEnumerable<ConfiguredMember> Voters => Configuration.Members.Where(static m => m.Voter);
 
-    private IEnumerable<ConfiguredMember> OtherVoters => Voters.Where(m => m.Id != member.Options.Self);
+    private IEnumerable<ConfiguredMember> OtherVoters => Voters.Where(m => m.Id != peers.Self);
 
-    private bool HoldsData => Configuration.IsVoter(member.Options.Self, member.Store.Identity.Directory);
+    private bool HoldsData => Configuration.IsVoter(peers.Self, store.Identity.Directory);
 
-    private bool IsInMemory => member.Store.Identity.Level == StorageLevel.Memory;
+    private bool IsInMemory => store.Identity.Level == StorageLevel.Memory;
 
     private bool IsByzantine => Configuration.Rule.Kind == QuorumKind.Byzantine;
 
     /// <summary>Gets how to recover instances that join by themselves, or <see langword="null"/> for other members.</summary>
     private string? InstanceAdvice =>
-        member.Options.Instance is { } instance
-            ? $"run `{instance.Settings.RecoveryCommand}`. Do not stop this instance, which may have the last copy of the data"
+        joining is not null
+            ? $"run `{joining.RecoveryCommand}`. Do not stop this instance, which may have the last copy of the data"
             : null;
 
     private string NextStep
@@ -95,44 +98,41 @@ internal sealed class QuorumMonitor(Member member)
         }
     }
 
-    public void Poll(Instant now)
+    public void Poll(Instant now, bool isLeaderless)
     {
-        // Some protocols follow a member before it has won, so knowing a leader is not enough.
-        bool isLeaderless =
-            !member.Serving && now.Micros >= member.Status.MayServeUntilMicros && !member.Links.MayHaveQuorum(member.Status.Leader);
         bool isLost = _lost.Update(now, isLeaderless && !HasQuorum(static (monitor, m) => !monitor.IsUnusable(m)));
         if (isLost && !_lostLogged && !HasQuorum(static (monitor, m) => !monitor.HasLost(m)))
         {
             _lostLogged = true;
-            member.Notes.Log(LogEvent.GroupLost, 3, TextOfLoss());
+            eventLog.Log(LogEvent.GroupLost, 3, TextOfLoss());
         }
-        bool isAway = _away.Update(now, isLeaderless && !isLost && !HasQuorum(static (monitor, m) => monitor.IsReachable(m)));
+        bool isAway = _away.Update(now, isLeaderless && !isLost && !HasQuorum(static (monitor, m) => monitor.IsLinked(m)));
         if (isAway && !_awayLogged)
-            member.Notes.Log(LogEvent.Waiting, 2, TextOfAbsence());
+            eventLog.Log(LogEvent.Waiting, 2, TextOfAbsence());
         _awayLogged = isLeaderless && (_awayLogged || isAway);
     }
 
     private bool HasQuorum(Func<QuorumMonitor, ConfiguredMember, bool> counts) =>
         Membership.Membership.HasQuorum(Configuration, new Counted(this, counts));
 
-    private bool IsReachable(ConfiguredMember m) => member.DirectoryOf(m.Id) != 0;
+    private bool IsLinked(ConfiguredMember m) => peers.IsLinked(m.Id);
 
     /// <summary>Determines whether a member returned with a different directory than the recorded one.</summary>
-    private bool HasLost(ConfiguredMember m) => member.DirectoryOf(m.Id) is not 0 and var now && m.Directory != 0 && now != m.Directory;
+    private bool HasLost(ConfiguredMember m) => peers.DirectoryOf(m.Id) is not 0 and var now && m.Directory != 0 && now != m.Directory;
 
-    private bool IsUnusable(ConfiguredMember m) => HasLost(m) || member.RunsOnOlderCopy(m.Id);
+    private bool IsUnusable(ConfiguredMember m) => HasLost(m) || peers.RunsOnOlderCopy(m.Id);
 
     private string TextOfLoss()
     {
         string gone = Named(OtherVoters.Where(HasLost));
-        string here = Named(OtherVoters.Where(m => member.DirectoryOf(m.Id) == m.Directory));
+        string here = Named(OtherVoters.Where(m => peers.DirectoryOf(m.Id) == m.Directory));
         if (!HoldsData)
         {
             string advice =
                 here.Length == 0
                     ? "Do not empty any other data directory"
                     : $"The data is still at {here}: do not empty the data directory there. The log output there says what to do next";
-            if (Named(OtherVoters.Where(m => !IsReachable(m))) is { Length: > 0 } away)
+            if (Named(OtherVoters.Where(m => !IsLinked(m))) is { Length: > 0 } away)
                 advice += $". Newer data may be at the unreachable {away}";
             return $"group lost: this member{(gone.Length == 0 ? "" : " and " + gone)} came back without data, and the remaining voters "
                 + $"are not a quorum. {advice}";
@@ -146,7 +146,7 @@ internal sealed class QuorumMonitor(Member member)
                 IsInMemory
                     ? "it is in memory only (storage level 'memory') and cannot be recovered. To start over, stop all "
                         + "members and then start them again"
-                    : $"copy {member.Store.DataDirectory} before you do anything else. If you still have the old disk "
+                    : $"copy {store.DataDirectory} before you do anything else. If you still have the old disk "
                         + $"of a member that lost its data, restore that disk and start the member. Otherwise, {RecoveryAdvice}"
                         + (left > 1 && !IsByzantine ? $", {AlsoAdvice} ({Named(OtherVoters.Where(m => !HasLost(m)))})" : "")
             );
@@ -154,14 +154,14 @@ internal sealed class QuorumMonitor(Member member)
 
     private string TextOfAbsence()
     {
-        var away = OtherVoters.Where(m => !IsReachable(m)).ToList();
+        var away = OtherVoters.Where(m => !IsLinked(m)).ToList();
         return $"there is no leader: {Named(away, withAddress: true)} cannot be reached, which leaves "
             + $"{Configuration.VoterCount - away.Count} of {Configuration.VoterCount} voters, too few for a quorum. "
             + "Start the missing members. "
             + (
                 HoldsData && !IsInMemory
                     ? $"This member holds the data up to entry {Last}. Do the following only if the missing members are permanently lost: "
-                        + $"copy {member.Store.DataDirectory}, then {RecoveryAdvice}"
+                        + $"copy {store.DataDirectory}, then {RecoveryAdvice}"
                     : ""
             );
     }
@@ -169,10 +169,9 @@ internal sealed class QuorumMonitor(Member member)
     private string RecoveryAdvice =>
         IsByzantine
             ? "replace the lost members: quorate members approve"
-            : InstanceAdvice
-                ?? $"stop this member and form a new cluster from its data: quorate recover --data {member.Store.DataDirectory}";
+            : InstanceAdvice ?? $"stop this member and form a new cluster from its data: quorate recover --data {store.DataDirectory}";
 
-    private string Last => member.Store.Journal.Partition(0).Map.Last.ToString(CultureInfo.InvariantCulture);
+    private string Last => store.Journal.Partition(0).Map.Last.ToString(CultureInfo.InvariantCulture);
 
     private static string Named(IEnumerable<ConfiguredMember> members, bool withAddress = false)
     {

@@ -1,3 +1,7 @@
+using Quorate.Runtime.Groups;
+using Quorate.Runtime.Joining;
+using Quorate.Runtime.Membership;
+using Quorate.Runtime.Sessions;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Health;
@@ -6,7 +10,7 @@ namespace Quorate.Runtime.Health;
 /// Decides, once per start, that a member has caught up (partitions.md §9.3): it has all data and votes that reachable members can give it.
 /// From then on, the next member of a rolling restart may be stopped.
 /// </summary>
-internal sealed class Readiness(Member member)
+internal sealed class Readiness(SessionHost sessions, PeerView peers, PeerLinks links, ClusterSurvey survey, IEventLog eventLog)
 {
     /// <summary>The value of <see cref="WaitingFor"/> after a restore or a recovery.</summary>
     public const string OldLocks = "the locks of the old cluster to time out";
@@ -32,45 +36,40 @@ internal sealed class Readiness(Member member)
     public bool HasCaughtUp { get; private set; }
 
     /// <summary>Gets what the member is still waiting for, or an empty string.</summary>
-    public string WaitingFor =>
-        !HasCaughtUp && member.Formed && member.Sessions.Table.HoldBack is not null
-            ? OldLocks
-            : member.Sessions.Veto.WaitingFor ?? _waitingFor;
-
-    private ClusterSurvey Survey => member.Health.Survey;
+    public string WaitingFor => !HasCaughtUp && sessions.Table.HoldBack is not null ? OldLocks : sessions.Veto.WaitingFor ?? _waitingFor;
 
     /// <summary>Evaluates the rule. The root must serve, because only then is the catalog up to date.</summary>
-    public void Evaluate(Instant now)
+    public void Evaluate(Instant now, GroupHost? groups, SuccessorReadiness? successor)
     {
         if (_servingSince == Instant.Never)
         {
             _servingSince = now.Micros;
             _nextLog = now.Micros + LogIntervalMicros;
         }
-        _waitingFor = ListFormat.JoinTruncated([.. Missing(now)], "; ");
+        _waitingFor = ListFormat.JoinTruncated([.. Missing(now, groups, successor)], "; ");
         HasCaughtUp = WaitingFor.Length == 0;
         if (HasCaughtUp || now.Micros < _nextLog)
             return;
         _nextLog = now.Micros + LogIntervalMicros;
-        member.Notes.Log(LogEvent.Waiting, 1, $"not ready yet: waiting for {WaitingFor}");
+        eventLog.Log(LogEvent.Waiting, 1, $"not ready yet: waiting for {WaitingFor}");
     }
 
-    private IEnumerable<string> Missing(Instant now)
+    private IEnumerable<string> Missing(Instant now, GroupHost? groups, SuccessorReadiness? successor)
     {
-        var root = member.Sessions.Configuration;
-        bool isReturning = root.Find(member.Options.Self) is { Voter: false, Returning: true };
+        var root = sessions.Configuration;
+        bool isReturning = root.Find(peers.Self) is { Voter: false, Returning: true };
         Mutants.Swap(Mutant.ReadyWithoutRootVote, ref isReturning, false);
         if (isReturning)
             yield return "this member's vote in the cluster";
-        if (member.Managed?.Autopilot.Readiness.Evaluate() is { } repair)
+        if (successor?.Evaluate() is { } repair)
             yield return repair;
         bool awaitsLinks = now.Micros - _servingSince < AllLinksMicros;
         Mutants.Swap(Mutant.ReadyWithoutLinks, ref awaitsLinks, false);
         if (awaitsLinks && root.Members.Select(static m => m.Id).Where(LacksLink).ToArray() is { Length: > 0 } running)
             yield return $"links in both directions with {ListFormat.Members(running)}";
-        if (member.Groups is not { Catalog.Groups.Count: > 0 } groups)
+        if (groups is not { Catalog.Groups.Count: > 0 })
             yield break;
-        if (now.Micros - _servingSince < LinkMicros && Array.Find(root.Members, m => !Survey.IsReachable(m.Id)) is { } unlinked)
+        if (now.Micros - _servingSince < LinkMicros && Array.Find(root.Members, m => !peers.HasAnnounced(m.Id)) is { } unlinked)
             yield return $"a link to member {unlinked.Id.Value}";
         foreach (var group in groups.Catalog.Groups.Where(static g => g.State == GroupState.Listed))
         {
@@ -78,26 +77,22 @@ internal sealed class Readiness(Member member)
             Mutants.Swap(Mutant.ReadyWithoutGossip, ref lacksGossip, false);
             if (lacksGossip)
                 yield return $"the data of gossip group {group.Name}";
-            int[] awaited = [.. group.Partitions.Where(p => IsAwaited(now, group, p)).Select(static p => p.Number)];
+            int[] awaited = [.. group.Partitions.Where(p => IsAwaited(now, groups, group, p)).Select(static p => p.Number)];
             if (awaited.Length > 0)
                 yield return $"this member's data and vote in {ListFormat.Partitions(awaited)} of group {group.Name}";
         }
     }
 
-    private bool LacksLink(ReplicaId id) =>
-        id != member.Options.Self
-        && !member.Mesh.IsUpBothWays(id)
-        && member.Links.IsAlive(id)
-        && member.Links.NeedLink(member.Options.Self, id);
+    private bool LacksLink(ReplicaId id) => !peers.IsLinkedBothWays(id) && links.IsAlive(id) && links.NeedLink(peers.Self, id);
 
-    private bool IsAwaited(Instant now, GroupRow group, GroupPartition partition)
+    private bool IsAwaited(Instant now, GroupHost groups, GroupRow group, GroupPartition partition)
     {
-        var self = member.Options.Self;
+        var self = peers.Self;
         if (partition.State != GroupState.Listed || _complete.Contains(partition.Number))
             return false;
         if (partition.Present.Find(self) is null)
             return false;
-        var health = Survey.Of(group, partition);
+        var health = survey.Of(group, partition);
         var condition = health.ConditionOf(self);
 #if MUTANTS
         if (Mutants.On(Mutant.ReadyWithoutPartitions))
@@ -110,7 +105,7 @@ internal sealed class Readiness(Member member)
         if (condition is not (ReplicaCondition.Behind or ReplicaCondition.WithoutVote))
             return false;
         // A leader that still replays its log serves no client, so it is in no report.
-        bool isReplaying = member.Groups!.Find(partition.Number) is { Sessions.IsCatchingUp: true };
+        bool isReplaying = groups.Find(partition.Number) is { Sessions.IsCatchingUp: true };
         Mutants.Swap(Mutant.ReadyWhileReplaying, ref isReplaying, false);
         if (health.HasLeader || isReplaying)
             _leaderSeenAt[partition.Number] = now.Micros;

@@ -1,3 +1,4 @@
+using Quorate.Runtime.Groups;
 using Quorate.Runtime.Health;
 
 namespace Quorate.Runtime.History;
@@ -14,7 +15,7 @@ internal static class ConflictMessages
     private const string StartMissing = "start any missing members. If the conflict remains,";
 
     /// <summary>Returns one message for each set of partitions that have the same group, verdict and peers.</summary>
-    public static string[] Of(Member member, List<HistoryConflict> conflicts)
+    public static string[] Of(MemberOptions options, GroupHost? groups, List<HistoryConflict> conflicts)
     {
         // The remedy for the root replaces all partitions too.
         if (conflicts[0] is { Partition: 0, Verdict: HistoryVerdict.Outvoted or HistoryVerdict.Undecided } root)
@@ -22,8 +23,8 @@ internal static class ConflictMessages
         return
         [
             .. conflicts
-                .GroupBy(c => (Group: member.Groups?.FindAssignment(c.Partition)?.Group, c.Verdict, Peers: ListFormat.Members(c.Peers)))
-                .Select(same => $"history conflict: {Difference(same.Key.Group, [.. same])}. {Consequence(member.Options, same.First())}"),
+                .GroupBy(c => (Group: groups?.FindAssignment(c.Partition)?.Group, c.Verdict, Peers: ListFormat.Members(c.Peers)))
+                .Select(same => $"history conflict: {Difference(same.Key.Group, [.. same])}. {Consequence(options, same.First())}"),
         ];
     }
 

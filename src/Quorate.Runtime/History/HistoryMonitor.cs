@@ -74,7 +74,7 @@ internal sealed class HistoryMonitor(Member member)
             else if (PartitionAt(i).History is { Succession.IsShutOut: true } && !member.Removed && (i == 0 || member.Serving))
                 superseded.Add(PartitionAt(i).Number);
         }
-        string[] texts = conflicts.Count == 0 ? [] : ConflictMessages.Of(member, conflicts);
+        string[] texts = conflicts.Count == 0 ? [] : ConflictMessages.Of(member.Options, member.Groups, conflicts);
         return superseded.Count == 0 ? texts : [.. texts, ConflictMessages.OfSuperseded([.. superseded])];
     }
 

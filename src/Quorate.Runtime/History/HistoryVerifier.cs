@@ -24,7 +24,8 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
 
     public HistoryVerdict Verdict { get; private set; }
 
-    public SuccessionCheck Succession { get; } = new(member, partition);
+    public SuccessionCheck Succession { get; } =
+        new(member.RootPartition, partition, member.Groups?.Catalog, member.Options.Protocol.Keyed);
 
     /// <summary>Gets a value indicating whether a conflict has stopped the replica.</summary>
     public bool IsStopped => Verdict is HistoryVerdict.Outvoted or HistoryVerdict.Undecided;
@@ -273,7 +274,7 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
         if (_host.Core is PrimaryBackupCore) // its only voter may be a primary that has removed the replicas that it ignores
             configuration = new ClusterConfiguration(configuration.Members.Select(static m => m with { Voter = true }));
         var self = isOlderCopy || IsRejectedByQuorum() ? default : (member.Options.Self, Directory);
-        bool IsOlder(ReplicaId id) => !member.Options.Protocol.Keyed && member.PeerDirectories.IsOlder(id);
+        bool IsOlder(ReplicaId id) => !member.Options.Protocol.Keyed && member.Directories.Peers.IsOlder(id);
         var judge = new ConflictJudge(configuration, self, _peers, IsOlder, member.Mesh.IsUp);
         return (judge.Verdict, judge.HasQuorum);
     }
@@ -284,8 +285,8 @@ internal sealed class HistoryVerifier(Member member, Partition partition)
         && _peers.Exists(p =>
             p.ConflictAt > 0
             && p.Latest?.Has(ReportTraits.HasQuorum) == true
-            && member.StaleDirectories.IsRejectedBy(p.Id)
-            && !member.PeerDirectories.IsOlder(p.Id)
+            && member.Directories.Own.IsRejectedBy(p.Id)
+            && !member.Directories.Peers.IsOlder(p.Id)
         );
 
     private void Send(PeerHistory peer, bool isNewLink = false)

@@ -1,6 +1,7 @@
 using Quorate.Protocols.PrimaryBackup;
 using Quorate.Protocols.Quorums;
 using Quorate.Protocols.Zab;
+using Quorate.Runtime.Groups;
 using Quorate.Runtime.Replica;
 using Quorate.Storage;
 
@@ -10,7 +11,7 @@ namespace Quorate.Runtime.History;
 /// Compares a replica's configuration with the committed ones of its peers and of the catalog, and detects that the log has continued
 /// without a whole quorum of it (history.md §7). Such a <i>superseded</i> quorum would otherwise elect a second leader.
 /// </summary>
-internal sealed class SuccessionCheck(Member member, Partition partition)
+internal sealed class SuccessionCheck(Partition root, Partition partition, ICatalog? catalog, bool isKeyed)
 {
     private readonly ReplicaHost _host = partition.Host!;
     private ConfigurationAt? _newest;
@@ -36,12 +37,12 @@ internal sealed class SuccessionCheck(Member member, Partition partition)
             : new(partition.Sessions.ConfigurationIndex, partition.Sessions.Configuration);
 
     /// <summary>Gets a value indicating whether reports count. PBFT trusts no single one, and the catalog orders primary-backup.</summary>
-    public bool UsesReports => !member.Options.Protocol.Keyed && _host.Core is not PrimaryBackupCore;
+    public bool UsesReports => !isKeyed && _host.Core is not PrimaryBackupCore;
 
     /// <summary>Gets a value indicating whether the replica can be superseded. Volatile data does not return once it is lost.</summary>
     private bool IsChecked => UsesReports && _host.Store.Identity.Level == StorageLevel.Disk;
 
-    private ReplicaId Self => member.Options.Self;
+    private ReplicaId Self => root.Sessions.Self;
 
     private ulong Directory => partition.Sessions.Directory;
 
@@ -83,7 +84,7 @@ internal sealed class SuccessionCheck(Member member, Partition partition)
         if (OwnIndex >= SupersededBy)
             SupersededBy = 0;
         if (partition.Number == 0)
-            _wasReplaced = _wasReplaced && !(member.Serving && Newer is null);
+            _wasReplaced = _wasReplaced && !(root.Sessions.Serving && Newer is null);
         else if (IsChecked)
             FollowCatalog();
         return SupersededBy != before;
@@ -104,14 +105,14 @@ internal sealed class SuccessionCheck(Member member, Partition partition)
     /// <summary>Reads the catalog once it is current. A sole voter is exempt, because a recovery may have overtaken the catalog.</summary>
     private void FollowCatalog()
     {
-        bool isPending = member.FindPartition(0)!.History!.Succession._wasReplaced;
+        bool isPending = root.History!.Succession._wasReplaced;
         Mutants.Swap(Mutant.ReplacedDirectorySkipsCatalog, ref isPending, false);
         AwaitsCatalog = isPending && !IsAlone;
         _hasReadCatalog &= !isPending;
-        if (_hasReadCatalog || isPending || !member.Serving)
+        if (_hasReadCatalog || isPending || !root.Sessions.Serving)
             return;
         _hasReadCatalog = true;
-        var row = member.Groups!.Catalog.Groups.SelectMany(static g => g.Partitions).FirstOrDefault(p => p.Number == partition.Number);
+        var row = catalog!.Groups.SelectMany(static g => g.Partitions).FirstOrDefault(p => p.Number == partition.Number);
         if (row is not null && !IsAlone)
             Take(new ConfigurationAt(row.PresentAt, row.Present));
     }

@@ -1,7 +1,20 @@
+using Quorate.Runtime.Groups;
+using Quorate.Runtime.Membership;
+using Quorate.Runtime.Sessions;
+using Quorate.Storage;
+using Quorate.Transport;
+
 namespace Quorate.Runtime.Joining;
 
 /// <summary>Decides at the leader whether a candidate may join, and under which id (joining.md §4).</summary>
-internal sealed class Admissions(Instance instance, Member member)
+internal sealed class Admissions(
+    Instance instance,
+    SessionHost root,
+    Mesh mesh,
+    MemberDrains drains,
+    RemovalNotifier removals,
+    IdentityFile identity
+)
 {
     /// <summary>How long a candidate's card counts as a request.</summary>
     private const long RequestMicros = 2_000_000;
@@ -15,7 +28,7 @@ internal sealed class Admissions(Instance instance, Member member)
     /// <summary>Gets a value indicating whether the cluster would admit a candidate.</summary>
     public bool HasPlace => _openSince != Instant.Never;
 
-    private ClusterConfiguration Present => member.Sessions.Configuration;
+    private ClusterConfiguration Present => root.Configuration;
 
     /// <summary>Gets an id that a recovery or a restore has left without a directory. Its successor receives its replicas at once.</summary>
     private ConfiguredMember? Vacancy => Array.Find(Present.Members, static m => m is { Directory: 0, Returning: true });
@@ -41,8 +54,7 @@ internal sealed class Admissions(Instance instance, Member member)
     /// <summary>Notes whether the cluster has a place for another member, and returns the state of the eligible requests for it.</summary>
     public Admission Update(ObservedMember[] observed, List<Contact> requests, long now)
     {
-        bool hasPlace =
-            (!IsFull(observed) || requests.Count > 0) && observed.Length < Math.Min(Limits.MaxMembers, member.Store.Identity.MaxSeen + 1);
+        bool hasPlace = (!IsFull(observed) || requests.Count > 0) && observed.Length < Math.Min(Limits.MaxMembers, identity.MaxSeen + 1);
         _openSince =
             !hasPlace && Vacancy is null ? Instant.Never
             : observed.Length < _memberCount ? now
@@ -57,7 +69,7 @@ internal sealed class Admissions(Instance instance, Member member)
     public ConfiguredMember? Next(List<Contact> requests)
     {
         var card = requests.Find(c => !NeedsConfirmation(c))!.Card!;
-        var id = Vacancy?.Id ?? MemberIds.Next(Present, IsTaken, member.RecentlyRemoved);
+        var id = Vacancy?.Id ?? MemberIds.Next(Present, IsTaken, removals.RecentlyRemoved.Select(static removed => removed.Member.Id));
         return id.IsNone ? null : new ConfiguredMember(id, card.Directory, false, card.Address);
     }
 
@@ -75,7 +87,7 @@ internal sealed class Admissions(Instance instance, Member member)
 
     private bool IsFull(ObservedMember[] observed) => observed.Count(static m => m.IsStaying) >= MaxMembers;
 
-    private bool IsTaken(ReplicaId id) => member.Mesh.AdvertisedBy(id) is not null || member.Groups?.Drains.IsNamed(id) == true;
+    private bool IsTaken(ReplicaId id) => mesh.AdvertisedBy(id) is not null || drains.IsNamed(id);
 
     private bool IsAdmissible(InstanceCard? card) =>
         card is { Member: null }

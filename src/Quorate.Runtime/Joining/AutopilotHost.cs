@@ -12,21 +12,24 @@ internal sealed class AutopilotHost(Instance instance, Member member)
     /// <summary>How long the members must be unchanged and healthy before the groups are balanced.</summary>
     private const long BalanceMicros = 10_000_000;
 
-    private readonly MemberObserver _observer = new(instance, member);
-    private readonly JoinSnapshots _snapshots = new(member);
+    private readonly MemberObserver _observer = new(instance, member.RootPartition, member.PeerView, member.Groups!);
+    private readonly JoinSnapshots _snapshots = new(member.RootPartition, member.Groups!.All);
     private bool? _isSettled; // kept until the next poll, because every card shows it
     private long _notBefore;
     private long _departuresSince = Instant.Never;
     private long _balanceAt = Instant.Never;
     private long _knownIndex = -1;
 
-    public Admissions Admissions { get; } = new(instance, member);
+    public Admissions Admissions { get; } =
+        new(instance, member.Sessions, member.Mesh, member.Groups!.Drains, member.Removals, member.Store.Identity);
 
-    public VoterTarget Target { get; } = new(instance, member);
+    public VoterTarget Target { get; } =
+        new(instance, member.RootPartition, member.PeerView, member.Groups!.Catalog, member.Groups.Planner.AutopilotRows, member.Notes);
 
-    public SuccessorReadiness Readiness { get; } = new(instance, member);
+    public SuccessorReadiness Readiness { get; } =
+        new(instance, member.RootPartition, member.PeerView, new EarlierLeader(instance, member.Sessions, member.Changes, member.Notes));
 
-    public PersistentStop Stop { get; } = new(instance, member);
+    public PersistentStop Stop { get; } = new(instance, member.Sessions, member.PeerView, member.Health, member.Notes);
 
     /// <summary>Gets what this member announces.</summary>
     public ManagedFact Fact =>
@@ -64,7 +67,7 @@ internal sealed class AutopilotHost(Instance instance, Member member)
 
     private bool NeedsNoRepair()
     {
-        var repairs = new PendingRepairs(member);
+        var repairs = instance.Managed!.FindRepairs();
         return !Array.Exists(Present.Members, m => (repairs.Leaving.Contains(m.Id) || _observer.IsSilent(m)) && _observer.MustBeReplaced(m))
             && !repairs.HasVotesToMove(Target.Voters)
             && repairs.FindReplicasToMove().Length == 0

@@ -9,7 +9,7 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
     /// <summary>How long the member must have seen no successor. It covers an exchange with every address.</summary>
     private const long LastMicros = 3 * InstanceView.AskMicros;
 
-    private readonly StoppingPeers _peers = new(instance.View, member, departures);
+    private readonly StoppingPeers _peers = new(instance.View, member.PeerView, departures);
     private LastMember? _last;
     private long _deadline = Instant.Never;
     private long _lastDeadline;
@@ -41,7 +41,7 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
             return;
         if (!Stop.HasBegun)
             Stop.Advance(StopStage.Released);
-        _last = new LastMember(instance, member, _peers);
+        _last = new LastMember(instance, member.Sessions, member.Groups!, _peers);
         _deadline = member.Now.Micros + instance.Settings.LeaveTimeoutMicros;
         _lastDeadline = member.Now.Micros + MaxTimeouts * instance.Settings.LeaveTimeoutMicros;
         member.Notes.Log(LogEvent.Configuration, 1, "departing: this member hands over its vote and its data before it stops");
@@ -55,7 +55,7 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
         if (_deadline == Instant.Never)
             _deadline = member.Now.Micros + instance.Settings.LeaveTimeoutMicros;
         if (!HasBegun)
-            instance.Managed!.Autopilot.Stop.Begin(); // at each stage, because a successor may start while the application stops
+            instance.Managed!.Autopilot.Stop.Begin(member.Now.Micros); // at each stage, because a successor may start meanwhile
     }
 
     /// <summary>Determines whether a released member may close, be it departing or not.</summary>

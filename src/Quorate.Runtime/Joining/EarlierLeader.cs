@@ -1,5 +1,6 @@
 using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Membership;
+using Quorate.Runtime.Sessions;
 
 namespace Quorate.Runtime.Joining;
 
@@ -7,7 +8,7 @@ namespace Quorate.Runtime.Joining;
 /// Asks a leader of release 0.3.0 to remove the absent member for which a new one waits (joining.md §5.2). That leader would take
 /// replaceAfterMs, which exceeds the deadline of a typical deployment.
 /// </summary>
-internal sealed class EarlierLeader(Instance instance, Member member)
+internal sealed class EarlierLeader(Instance instance, SessionHost root, ChangeForwarder changes, IEventLog eventLog)
 {
     /// <summary>It covers the time in which a new member links with all others.</summary>
     private const long AbsentMicros = 10_000_000;
@@ -19,7 +20,7 @@ internal sealed class EarlierLeader(Instance instance, Member member)
     private int _formerVoters;
 
     /// <summary>Gets the number of voters that such a leader keeps. It promotes a successor only after the removal.</summary>
-    public int Voters => Math.Max(member.Sessions.Configuration.VoterCount, _formerVoters);
+    public int Voters => Math.Max(root.Configuration.VoterCount, _formerVoters);
 
     /// <param name="absent">The member to remove, or none.</param>
     public void Poll(ReplicaId absent, long now)
@@ -29,7 +30,7 @@ internal sealed class EarlierLeader(Instance instance, Member member)
         if (absent.IsNone || now < _nextRequest)
             return;
         (_nextRequest, _formerVoters) = (now + RetryMicros, Math.Min(Voters, instance.Settings.Voters));
-        member.Changes.Submit(new(MembershipChange.Remove, [absent.Value]), refusal => Report(absent, refusal));
+        changes.Submit(new(MembershipChange.Remove, [absent.Value]), refusal => Report(absent, refusal));
     }
 
     /// <summary>The leader refuses while it moves the member's replicas.</summary>
@@ -37,7 +38,7 @@ internal sealed class EarlierLeader(Instance instance, Member member)
     {
         if (refusal is not null)
             return;
-        member.Notes.Log(LogEvent.Configuration, 1, $"autopilot: member {absent.Value} was removed, because this member replaces it");
+        eventLog.Log(LogEvent.Configuration, 1, $"autopilot: member {absent.Value} was removed, because this member replaces it");
         instance.Audit?.Changed(new(IAudit.Autopilot, "", "member remove", $"{absent.Value}", IAudit.Done));
     }
 }

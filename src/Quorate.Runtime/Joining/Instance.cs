@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Joining;
 
 /// <summary>
 /// One process that finds its cluster by itself (joining.md). Its host polls it until it has an <see cref="Id"/>, and then starts a member
-/// with it, which polls it from then on. If the member fails with <see cref="DiskFailure.OlderCopy"/>, the host starts a new instance.
+/// with it, which polls it from then on. If the member stops and <see cref="ForcedStop.StartsEmpty"/>, the host starts a new instance.
 /// </summary>
 internal sealed class Instance : ICardHandler, IDisposable
 {

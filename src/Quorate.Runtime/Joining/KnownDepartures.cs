@@ -1,7 +1,9 @@
+using Quorate.Runtime.Membership;
+
 namespace Quorate.Runtime.Joining;
 
 /// <summary>Tracks which other members are departing (joining.md §6). A member that fails during its departure remains one of them.</summary>
-internal sealed class KnownDepartures(InstanceView view, Member member)
+internal sealed class KnownDepartures(InstanceView view, PeerView peers)
 {
     private readonly List<ulong> _directories = [];
 
@@ -17,11 +19,11 @@ internal sealed class KnownDepartures(InstanceView view, Member member)
         _directories.RemoveAll(directory => !Array.Exists(configuration.Members, m => m.Directory == directory));
         foreach (var m in configuration.Members)
         {
-            bool isSelf = m.Id == member.Options.Self;
-            bool isLinked = member.DirectoryOf(m.Id) == m.Directory && member.Facts.HasAnnounced(m.Id);
+            bool isSelf = m.Id == peers.Self;
+            bool isLinked = peers.IsLinkedAsRecorded(m) && peers.HasAnnounced(m.Id);
             bool isDeparting =
                 isSelf ? isSelfDeparting
-                : isLinked ? member.Facts.Of(m.Id) is { IsDeparting: true }
+                : isLinked ? peers.FactOf(m.Id) is { IsDeparting: true }
                 : Contains(m) || view.Answers.Any(card => card.Directory == m.Directory && card.IsDeparting);
             IsAnyLinked |= isLinked && isDeparting;
             _directories.Remove(m.Directory);

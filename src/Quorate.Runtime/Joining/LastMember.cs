@@ -1,7 +1,10 @@
+using Quorate.Runtime.Groups;
+using Quorate.Runtime.Sessions;
+
 namespace Quorate.Runtime.Joining;
 
 /// <summary>Saves the data of a departing member that has no successor, and ends its part of the cluster (joining.md §6.1).</summary>
-internal sealed class LastMember(Instance instance, Member member, StoppingPeers peers)
+internal sealed class LastMember(Instance instance, SessionHost root, GroupHost groups, StoppingPeers peers)
 {
     /// <summary>The time without a linked successor before a provisional backup, and between two of them.</summary>
     private const long ProvisionalMicros = 2_000_000;
@@ -35,10 +38,10 @@ internal sealed class LastMember(Instance instance, Member member, StoppingPeers
     {
         _provisionalAt =
             _isWritingProvisional || peers.HasLinkedSuccessor ? Instant.Never : Math.Min(_provisionalAt, now + ProvisionalMicros);
-        if (now < _provisionalAt || !member.Serving || Stop.Backups is not { } backups)
+        if (now < _provisionalAt || !root.Serving || Stop.Backups is not { } backups)
             return;
         _isWritingProvisional = true;
-        backups.Write(isFinal: false, new PendingRepairs(member).FindStalled(), _ =>
+        backups.Write(isFinal: false, instance.Managed!.FindRepairs().FindStalled(), _ =>
             (_isWritingProvisional, _provisionalAt) = (false, Instant.Never)
         );
     }
@@ -48,7 +51,7 @@ internal sealed class LastMember(Instance instance, Member member, StoppingPeers
     public void Close(long now, bool hasData)
     {
         (_closedAt, _servedAt) = (now, now);
-        member.Groups?.Gossip?.Retire();
+        groups.Gossip?.Retire();
         RefuseClients();
         Stop.Advance(hasData && Stop.Backups is not null ? StopStage.Closed : StopStage.Finished);
     }
@@ -59,7 +62,7 @@ internal sealed class LastMember(Instance instance, Member member, StoppingPeers
         RefuseClients(); // a replica may have opened since
         long timeouts = (now - _closedAt) / instance.Settings.LeaveTimeoutMicros;
         bool awaitsClosing = timeouts == 0 && peers.IsAnyIn(StopStage.Draining, StopStage.Released);
-        if (member.Serving)
+        if (root.Serving)
             _servedAt = now;
         if (Stop.Stage == StopStage.Closed && !_hasStartedFinal && !awaitsClosing)
             WriteFinalBackup();
@@ -71,7 +74,7 @@ internal sealed class LastMember(Instance instance, Member member, StoppingPeers
     private void WriteFinalBackup()
     {
         (_hasStartedFinal, _mayLackWrites) = (true, peers.IsAnyIn(StopStage.None, StopStage.Released));
-        _stalled = new PendingRepairs(member).FindStalled();
+        _stalled = instance.Managed!.FindRepairs().FindStalled();
         Stop.Backups!.Write(isFinal: true, _stalled, isWritten =>
         {
             _isSaved = isWritten;
@@ -85,8 +88,8 @@ internal sealed class LastMember(Instance instance, Member member, StoppingPeers
         if (Mutants.On(Mutant.FinalBackupBesideClients))
             return;
 #endif
-        member.Sessions.RefuseClients();
-        foreach (var partition in member.Groups?.All ?? [])
+        root.RefuseClients();
+        foreach (var partition in groups.All)
             partition.Sessions.RefuseClients();
     }
 }

@@ -26,7 +26,7 @@ internal sealed class ManagedMember
         (_instance, _member, _lifeSeenAt) = (instance, member, member.Now.Micros);
         StartedMillis = member.Now.WallMillis;
         _autopilot = new AutopilotHost(instance, member);
-        Departures = new KnownDepartures(instance.View, member);
+        Departures = new KnownDepartures(instance.View, member.PeerView);
         _departure = new Departure(instance, member, Departures);
         _record = BootstrapRecord.Decode(member.Store.Identity.BootstrapState.Span)!;
         _sighting = new OwnSighting(instance, member, _record);
@@ -45,8 +45,8 @@ internal sealed class ManagedMember
     /// <inheritdoc cref="NamesakeClusters.Conflict"/>
     public string Conflict => Namesakes.Conflict;
 
-    /// <summary>Gets the error with which the member stops in order to join again, or <see langword="null"/>.</summary>
-    public DiskException? Failed { get; private set; }
+    /// <summary>Gets the reason for which the member stops in order to join again, or <see langword="null"/>.</summary>
+    public ForcedStop? ForcedStop { get; private set; }
 
     public bool IsDeparting => _departure.HasBegun;
 
@@ -98,6 +98,9 @@ internal sealed class ManagedMember
     /// <summary>Starts the departure of a member that does not return with its disk.</summary>
     public void Depart() => _departure.Begin();
 
+    public PendingRepairs FindRepairs() =>
+        new(_instance, _member.Sessions.Configuration, _member.PeerView, _member.Links, _member.Groups!, _member.Health.Survey);
+
     /// <summary>Determines whether a peer's id belongs to another directory, so that it must not have a link (§4.1).</summary>
     public bool IsReplaced(ReplicaId peer, ulong directory)
     {
@@ -124,7 +127,7 @@ internal sealed class ManagedMember
                 IsServing = _member.Serving,
                 HasLog = HasLog,
                 IsPaused = IsPaused,
-                HasQuorum = VoterReachability.HasQuorum(_member),
+                HasQuorum = VoterReachability.HasQuorum(_member.PeerView),
                 IsSettled = Autopilot.IsSettled,
                 Rival = _instance.Clusters.Rival,
             },
@@ -136,7 +139,7 @@ internal sealed class ManagedMember
     /// </summary>
     public Urgency UrgencyOf(Contact contact)
     {
-        if (contact.Answer is { Member.Id: var id } card && _member.DirectoryOf(id) == card.Directory)
+        if (contact.Answer is { Member.Id: var id } card && _member.PeerView.DirectoryOf(id) == card.Directory)
             return _member.Serving && !contact.MayBeShared ? Urgency.Never : Urgency.Background;
         if (contact.Answer is { Member: not null } other && Namesakes.IsOfRival(other))
             return Urgency.Background;
@@ -172,7 +175,7 @@ internal sealed class ManagedMember
     private bool OwesDial(Contact contact) =>
         _member.Sessions.Leading && contact.Answer is { AwaitsDial: true } card && card.Address == contact.Address;
 
-    private bool IsMissing(ConfiguredMember m) => m.Id != _member.Options.Self && !_member.Mesh.IsUp(m.Id);
+    private bool IsMissing(ConfiguredMember m) => !_member.PeerView.IsLinked(m.Id);
 
     private void UpdateAddresses(InstanceCard[] peers)
     {
@@ -182,7 +185,7 @@ internal sealed class ManagedMember
             Addresses = addresses;
 
         string KnownAddressOf(ConfiguredMember m) =>
-            _member.DirectoryOf(m.Id) == m.Directory && _member.Mesh.AdvertisedBy(m.Id) is { Length: > 0 } advertised
+            _member.PeerView.DirectoryOf(m.Id) == m.Directory && _member.Mesh.AdvertisedBy(m.Id) is { Length: > 0 } advertised
                 ? advertised
                 : Array.Find(peers, card => card.Directory == m.Directory)?.Address ?? m.Address;
     }
@@ -193,7 +196,7 @@ internal sealed class ManagedMember
         long namedAt = Math.Max(_instance.Directory.AdmittedAt, Own.Configuration.Names(self, Directory) ? Own.Index : 0);
         Mutants.Swap(Mutant.OldConfigurationRemovesMember, ref namedAt, -1);
         bool Excludes(ConfigurationAt? committed) => committed?.Index > namedAt && !committed.Configuration.Names(self, Directory);
-        if (Excludes(_reported) || Excludes(Applied) || (_member.Removed && _member.RemovedAt > namedAt))
+        if (Excludes(_reported) || Excludes(Applied) || (_member.Removed && _member.Removals.RemovedAt > namedAt))
             return "this member was removed from the cluster";
         if (Directory != _instance.Directory.Directory)
             return "this member has abandoned its data directory";
@@ -202,7 +205,7 @@ internal sealed class ManagedMember
 
     private void Leave(string reason)
     {
-        if (HasDeparted || Failed is not null)
+        if (HasDeparted || ForcedStop is not null)
             return;
         _instance.Clusters.Save();
         _instance.Directory.MarkRemoved();
@@ -213,6 +216,6 @@ internal sealed class ManagedMember
         }
         string line = $"{reason}. Its data is set aside, and it joins again under a new identity";
         _member.Notes.Log(LogEvent.Removed, 2, line);
-        Failed = new DiskException(DiskFailure.OlderCopy, line);
+        ForcedStop = new ForcedStop(StopReason.Removed, line);
     }
 }

@@ -1,9 +1,11 @@
+using Quorate.Runtime.Groups;
+using Quorate.Runtime.Membership;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Joining;
 
 /// <summary>Describes the members for the <see cref="Autopilot"/> while this one leads the root (joining.md §5).</summary>
-internal sealed class MemberObserver(Instance instance, Member member)
+internal sealed class MemberObserver(Instance instance, Partition root, PeerView peers, GroupHost groups)
 {
     /// <summary>How long a member must be absent before it is away.</summary>
     private const long AwayMicros = 3_000_000;
@@ -17,7 +19,7 @@ internal sealed class MemberObserver(Instance instance, Member member)
     private readonly Dictionary<ulong, long> _seenAt = [];
     private readonly List<(ReplicaId Id, ulong Directory)> _lost = [];
 
-    private ClusterConfiguration Present => member.Sessions.Configuration;
+    private ClusterConfiguration Present => root.Sessions.Configuration;
 
     public void Reset()
     {
@@ -30,12 +32,11 @@ internal sealed class MemberObserver(Instance instance, Member member)
 
     public void Forget(ConfiguredMember removed) => _seenAt.Remove(removed.Directory);
 
-    public bool IsLinked(ConfiguredMember m) =>
-        member.DirectoryOf(m.Id) == m.Directory && (m.Id == member.Options.Self || member.Mesh.IsUpBothWays(m.Id));
+    public bool IsLinked(ConfiguredMember m) => peers.IsLinkedAsRecorded(m) && peers.IsLinkedBothWays(m.Id);
 
     /// <summary>Determines whether a member has stopped reporting. That shows the loss of a machine before its links time out.</summary>
     public bool IsSilent(ConfiguredMember m) =>
-        m.Id != member.Options.Self && member.Sessions.ReportOf(m.Id) is var (_, heardAt) && member.Now.Micros - heardAt >= SilentMicros;
+        m.Id != peers.Self && root.Sessions.ReportOf(m.Id) is var (_, heardAt) && root.Sessions.Now.Micros - heardAt >= SilentMicros;
 
     /// <summary>Determines whether a standby waits for a leaving member. One without a vote or data may have been due to get them.</summary>
     public bool MustBeReplaced(ConfiguredMember leaving) =>
@@ -53,21 +54,19 @@ internal sealed class MemberObserver(Instance instance, Member member)
 
     private ObservedMember Observe(ConfiguredMember m, List<Contact> requests, long now)
     {
-        bool isSelf = m.Id == member.Options.Self;
-        var labels = isSelf ? member.Options.Labels : member.Facts.Of(m.Id)?.Labels ?? [];
         var observed = new ObservedMember(m.Id, m.Voter, ConditionOf(m, requests, now))
         {
-            IsLeader = isSelf,
-            IsStopping = ManagedFact.IsStopping(member, m.Id),
+            IsLeader = m.Id == peers.Self,
+            IsStopping = ManagedFact.IsStopping(instance, peers, m.Id),
             IsDeparting = instance.Managed!.Departures.Contains(m),
-            Zone = Labels.ValueOf(labels, Labels.Zone),
+            Zone = Labels.ValueOf(peers.LabelsOf(m.Id), Labels.Zone),
         };
         return observed.IsStaying
             ? observed
             : observed with
             {
-                HoldsData = member.Groups!.Drains.HoldsData(m.Id),
-                AcceptsReplicas = member.Groups.Catalog.Groups.Any(g => !g.Drained.Contains(m.Id.Value)),
+                HoldsData = groups.Drains.HoldsData(m.Id),
+                AcceptsReplicas = groups.Catalog.Groups.Any(g => !g.Drained.Contains(m.Id.Value)),
             };
     }
 
@@ -77,7 +76,7 @@ internal sealed class MemberObserver(Instance instance, Member member)
         if (IsLinked(m) || !_seenAt.TryGetValue(m.Directory, out long seenAt))
             _seenAt[m.Directory] = seenAt = now;
         if (IsLinked(m))
-            return m.Id == member.Options.Self || member.Membership.CaughtUp(m.Id, member.Now)
+            return m.Id == peers.Self || root.Membership.CaughtUp(m.Id, root.Sessions.Now)
                 ? MemberCondition.Healthy
                 : MemberCondition.Behind;
         if (instance.Managed!.IsPaused)
@@ -96,7 +95,7 @@ internal sealed class MemberObserver(Instance instance, Member member)
             : MemberCondition.Absent;
     }
 
-    private bool HoldsVoteOrData(ConfiguredMember m) => m.Voter || member.Groups!.Drains.HoldsData(m.Id);
+    private bool HoldsVoteOrData(ConfiguredMember m) => m.Voter || groups.Drains.HoldsData(m.Id);
 
     private bool IsDisplaced(ConfiguredMember m, List<Contact> requests) =>
         requests.Exists(c => c.Card!.Address == m.Address)
@@ -108,7 +107,7 @@ internal sealed class MemberObserver(Instance instance, Member member)
         bool isFull = Present.Members.Length - _lost.Count >= instance.Managed!.Autopilot.Admissions.MaxMembers;
         bool isAwaited =
             (isFull && requests.Exists(static c => c.Card!.IsWaiting))
-            || (Array.Exists(Present.Members, m => ManagedFact.Of(member, m.Id).IsWaiting) && HoldsVoteOrData(absent));
+            || (Array.Exists(Present.Members, m => ManagedFact.Of(instance, peers, m.Id).IsWaiting) && HoldsVoteOrData(absent));
         Mutants.Swap(Mutant.AwaitedMemberNotLost, ref isAwaited, false);
         return isAwaited;
     }

@@ -1,5 +1,6 @@
 using Quorate.Runtime.Groups;
 using Quorate.Runtime.Health;
+using Quorate.Runtime.Membership;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Joining;
@@ -10,13 +11,23 @@ namespace Quorate.Runtime.Joining;
 /// </summary>
 internal sealed class PendingRepairs
 {
-    private readonly Member _member;
+    private readonly Instance _instance;
+    private readonly PeerView _peers;
+    private readonly GroupHost _groups;
+    private readonly ClusterSurvey _survey;
     private readonly ClusterConfiguration _root;
 
-    public PendingRepairs(Member member)
+    public PendingRepairs(
+        Instance instance,
+        ClusterConfiguration root,
+        PeerView peers,
+        PeerLinks links,
+        GroupHost groups,
+        ClusterSurvey survey
+    )
     {
-        (_member, _root) = (member, member.Sessions.Configuration);
-        Absent = [.. _root.Members.Select(static m => m.Id).Where(id => id != member.Options.Self && !member.Links.IsAlive(id))];
+        (_instance, _root, _peers, _groups, _survey) = (instance, root, peers, groups, survey);
+        Absent = [.. _root.Members.Select(static m => m.Id).Where(id => id != peers.Self && !links.IsAlive(id))];
         Leaving = [.. _root.Members.Where(m => Absent.Contains(m.Id) || IsDeparting(m) || IsStopping(m)).Select(static m => m.Id)];
     }
 
@@ -28,12 +39,10 @@ internal sealed class PendingRepairs
 
     /// <summary>Gets the serving partitions of all groups.</summary>
     public IEnumerable<(GroupRow Group, GroupPartition Partition)> Partitions =>
-        from row in _member.Groups!.Catalog.Groups
+        from row in _groups.Catalog.Groups
         from partition in row.Partitions
         where partition.StateIn(row) == GroupState.Listed
         select (row, partition);
-
-    private ClusterSurvey Survey => _member.Health.Survey;
 
     /// <summary>Determines whether a vote in the root has yet to move.</summary>
     public bool HasVotesToMove(int target) => new Autopilot(Array.ConvertAll(_root.Members, Observe), target).HasVotesToMove;
@@ -41,8 +50,7 @@ internal sealed class PendingRepairs
     /// <summary>Returns the partitions in which a replica has yet to move or to be added.</summary>
     public int[] FindReplicasToMove()
     {
-        var groups = _member.Groups!;
-        var planner = new MovePlanner(groups.Catalog.Groups, groups.Planner.Members(id => Leaving.Contains(id) ? 1 : 0));
+        var planner = new MovePlanner(_groups.Catalog.Groups, _groups.Planner.Members(id => Leaving.Contains(id) ? 1 : 0));
         return
         [
             .. Partitions
@@ -57,7 +65,7 @@ internal sealed class PendingRepairs
             .FirstOrDefault(of =>
                 !of.Group.IsVolatile
                 && Array.Exists(Absent, of.Partition.Names)
-                && Survey.Of(of.Group, of.Partition) is { CanElect: false, AvailableVoters: > 0 }
+                && _survey.Of(of.Group, of.Partition) is { CanElect: false, AvailableVoters: > 0 }
             )
             .Group;
 
@@ -73,16 +81,16 @@ internal sealed class PendingRepairs
 
     private bool CanMove(GroupRow group, GroupPartition partition)
     {
-        bool canMove = Survey.Of(group, partition).CanElect;
+        bool canMove = _survey.Of(group, partition).CanElect;
         Mutants.Swap(Mutant.ReadyAwaitsImpossibleRepair, ref canMove, true);
         return canMove;
     }
 
-    private bool IsDeparting(ConfiguredMember m) => _member.Managed!.Departures.Contains(m);
+    private bool IsDeparting(ConfiguredMember m) => _instance.Managed!.Departures.Contains(m);
 
     private bool IsStopping(ConfiguredMember m)
     {
-        bool isStopping = ManagedFact.IsStopping(_member, m.Id);
+        bool isStopping = ManagedFact.IsStopping(_instance, _peers, m.Id);
         Mutants.Swap(Mutant.ReadyBesideStoppingMember, ref isStopping, false);
         return isStopping;
     }
@@ -91,7 +99,7 @@ internal sealed class PendingRepairs
     {
         var condition =
             Leaving.Contains(m.Id) ? MemberCondition.Lost
-            : m.Id != _member.Options.Self && Survey.IsBehindInRoot(m.Id) ? MemberCondition.Behind
+            : m.Id != _peers.Self && _survey.IsBehindInRoot(m.Id) ? MemberCondition.Behind
             : MemberCondition.Healthy;
         return new ObservedMember(m.Id, m.Voter, condition) { IsDeparting = IsDeparting(m) };
     }

@@ -1,4 +1,6 @@
 using Quorate.Runtime.Health;
+using Quorate.Runtime.Membership;
+using Quorate.Runtime.Sessions;
 
 namespace Quorate.Runtime.Joining;
 
@@ -6,7 +8,7 @@ namespace Quorate.Runtime.Joining;
 /// Turns the stop of a member with a persistent disk into a departure, if a quorum needs the member and a successor has just started
 /// (joining.md §5.3).
 /// </summary>
-internal sealed class PersistentStop(Instance instance, Member member)
+internal sealed class PersistentStop(Instance instance, SessionHost sessions, PeerView peers, HealthMonitor monitor, IEventLog eventLog)
 {
     /// <summary>How long a new instance counts as a successor.</summary>
     public const long SuccessorMicros = 600_000_000;
@@ -24,12 +26,12 @@ internal sealed class PersistentStop(Instance instance, Member member)
     /// <summary>Gets a value indicating whether the stop has become a departure.</summary>
     public bool HandsOver { get; private set; }
 
-    private ClusterConfiguration Present => member.Sessions.Configuration;
+    private ClusterConfiguration Present => sessions.Configuration;
 
     /// <summary>Gets the other members, and the candidates that answer. A candidate has no id.</summary>
     private IEnumerable<(ulong Directory, ReplicaId Id)> Others =>
         Present
-            .Members.Where(m => m.Id != member.Options.Self)
+            .Members.Where(m => m.Id != peers.Self)
             .Select(static m => (m.Directory, m.Id))
             .Concat(
                 instance
@@ -39,11 +41,11 @@ internal sealed class PersistentStop(Instance instance, Member member)
             .DistinctBy(static other => other.Directory);
 
     /// <summary>Begins the decision, when the stop has been announced. Without a successor, the member may stop at once.</summary>
-    public void Begin()
+    public void Begin(long now)
     {
-        NoteInstances(member.Now.Micros);
-        if (FindSuccessors(member.Now.Micros).Any() && !instance.Managed!.IsPaused)
-            _decideAt = member.Now.Micros + ListenMicros;
+        NoteInstances(now);
+        if (FindSuccessors(now).Any() && !instance.Managed!.IsPaused)
+            _decideAt = now + ListenMicros;
     }
 
     public void Poll(long now)
@@ -57,7 +59,7 @@ internal sealed class PersistentStop(Instance instance, Member member)
         if (!mustHandOver)
             return;
         HandsOver = true;
-        member.Notes.Log(LogEvent.Configuration, 1, "this stop would cost a quorum, and a new instance can take this member's place");
+        eventLog.Log(LogEvent.Configuration, 1, "this stop would cost a quorum, and a new instance can take this member's place");
         instance.Managed.Depart();
     }
 
@@ -65,8 +67,8 @@ internal sealed class PersistentStop(Instance instance, Member member)
     {
         var others = Others.ToList();
         foreach (var (directory, id) in others)
-            if (!_successorUntil.ContainsKey(directory) || ManagedFact.Of(member, id).IsWaiting)
-                _successorUntil[directory] = member.HasCaughtUp ? now + SuccessorMicros : now;
+            if (!_successorUntil.ContainsKey(directory) || ManagedFact.Of(instance, peers, id).IsWaiting)
+                _successorUntil[directory] = monitor.Readiness.HasCaughtUp ? now + SuccessorMicros : now;
         foreach (var (directory, _) in _successorUntil.Where(known => known.Value + SuccessorMicros < now).ToArray())
             if (!others.Exists(other => other.Directory == directory))
                 _successorUntil.Remove(directory);
@@ -77,15 +79,15 @@ internal sealed class PersistentStop(Instance instance, Member member)
 
     private bool MustHandOver(long now)
     {
-        var repairs = new PendingRepairs(member);
-        var survey = member.Health.Survey;
+        var repairs = instance.Managed!.FindRepairs();
+        var survey = monitor.Survey;
         var root = survey.OfRoot();
         ReplicaId[] successors = [.. FindSuccessors(now).Except(repairs.Leaving)];
         return root.CanElect && repairs.Partitions.Select(of => survey.Of(of.Group, of.Partition)).Prepend(root).Any(NeedsSuccessor);
 
         bool NeedsSuccessor(PartitionHealth health) =>
             health.CanElect
-            && !health.HasQuorumWithout(member.Options.Self, repairs.Leaving)
+            && !health.HasQuorumWithout(peers.Self, repairs.Leaving)
             && Array.Exists(successors, id => health.ConditionOf(id) is null);
     }
 }

@@ -1,7 +1,9 @@
+using Quorate.Runtime.Membership;
+
 namespace Quorate.Runtime.Joining;
 
 /// <summary>Reports how far the stops of the other instances have come, from their links and cards (joining.md §6).</summary>
-internal sealed class StoppingPeers(InstanceView view, Member member, KnownDepartures departures)
+internal sealed class StoppingPeers(InstanceView view, PeerView peers, KnownDepartures departures)
 {
     /// <summary>Gets a value indicating whether another application drains. A stopping candidate runs only for that long.</summary>
     public bool IsAnyDraining
@@ -21,13 +23,13 @@ internal sealed class StoppingPeers(InstanceView view, Member member, KnownDepar
     public bool HasStayingVoter => Linked.Any(m => m.Voter && !departures.Contains(m));
 
     /// <summary>Gets a value indicating whether the voters that are not stopping are a quorum.</summary>
-    public bool KeepQuorum => 2 * Linked.Count(m => m.Voter && StageOf(m) == StopStage.None) > member.KnownConfiguration.VoterCount;
+    public bool KeepQuorum => 2 * Linked.Count(m => m.Voter && StageOf(m) == StopStage.None) > peers.KnownConfiguration.VoterCount;
 
     private IEnumerable<ConfiguredMember> Linked =>
-        member.KnownConfiguration.Members.Where(m => m.Id != member.Options.Self && member.Mesh.IsUpBothWays(m.Id));
+        peers.KnownConfiguration.Members.Where(m => m.Id != peers.Self && peers.IsLinkedBothWays(m.Id));
 
     /// <summary>Determines whether the stage of a linked member is in a range.</summary>
     public bool IsAnyIn(StopStage first, StopStage last) => Linked.Select(StageOf).Any(stage => stage >= first && stage <= last);
 
-    private StopStage StageOf(ConfiguredMember m) => member.Facts.Of(m.Id)?.StopStage ?? StopStage.None;
+    private StopStage StageOf(ConfiguredMember m) => peers.FactOf(m.Id)?.StopStage ?? StopStage.None;
 }

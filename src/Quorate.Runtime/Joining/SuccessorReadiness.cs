@@ -1,16 +1,15 @@
 using Quorate.Runtime.Health;
+using Quorate.Runtime.Membership;
 
 namespace Quorate.Runtime.Joining;
 
 /// <summary>Keeps a starting member unready until the members that leave have been replaced (joining.md §5.2).</summary>
-internal sealed class SuccessorReadiness(Instance instance, Member member)
+internal sealed class SuccessorReadiness(Instance instance, Partition root, PeerView peers, EarlierLeader earlierLeader)
 {
-    private readonly EarlierLeader _earlierLeader = new(instance, member);
-
     /// <summary>Gets a value indicating whether the member waited for replicas at the last evaluation.</summary>
     public bool AwaitsReplicas { get; private set; }
 
-    private ManagedFact Leader => ManagedFact.Of(member, member.Status.Leader);
+    private ManagedFact Leader => ManagedFact.Of(instance, peers, root.Status.Leader);
 
     /// <summary>Gets a value indicating whether the leader replaces absent members within seconds, unlike one of release 0.3.0.</summary>
     private bool IsLeaderPrompt => Leader.Setting > 0;
@@ -18,17 +17,17 @@ internal sealed class SuccessorReadiness(Instance instance, Member member)
     public void Poll(long now)
     {
         bool needsRemoval =
-            instance.Directory.IsNew && member.Serving && !IsLeaderPrompt && !instance.Managed!.IsPaused && Evaluate() is not null;
-        _earlierLeader.Poll(needsRemoval ? new PendingRepairs(member).FindRemovable() : ReplicaId.None, now);
+            instance.Directory.IsNew && root.Sessions.Serving && !IsLeaderPrompt && !instance.Managed!.IsPaused && Evaluate() is not null;
+        earlierLeader.Poll(needsRemoval ? instance.Managed!.FindRepairs().FindRemovable() : ReplicaId.None, now);
     }
 
     /// <summary>Describes what the serving member waits for, or returns <see langword="null"/>.</summary>
     public string? Evaluate()
     {
         bool isNew = instance.Directory.IsNew;
-        if (isNew && member.Sessions.ConfigurationIndex < instance.Directory.AdmittedAt)
+        if (isNew && root.Sessions.ConfigurationIndex < instance.Directory.AdmittedAt)
             return "the log up to this member's admission";
-        var repairs = new PendingRepairs(member);
+        var repairs = instance.Managed!.FindRepairs();
         int[] partitions = isNew ? repairs.FindReplicasToMove() : [];
         Mutants.Swap(Mutant.ReadyBeforeReplicasMove, ref partitions, []);
         AwaitsReplicas = partitions.Length > 0;
@@ -49,7 +48,7 @@ internal sealed class SuccessorReadiness(Instance instance, Member member)
         var managed = instance.Managed!;
         bool applies = isNew || (IsLeaderPrompt && !managed.IsPaused);
         Mutants.Swap(Mutant.ReadyBeforeVotesMove, ref applies, false);
-        return applies && repairs.HasVotesToMove(IsLeaderPrompt ? managed.Autopilot.Target.Voters : _earlierLeader.Voters);
+        return applies && repairs.HasVotesToMove(IsLeaderPrompt ? managed.Autopilot.Target.Voters : earlierLeader.Voters);
     }
 
     private string Explain(PendingRepairs repairs) =>

@@ -7,7 +7,14 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Joining;
 
 /// <summary>Determines the number of voters that the autopilot maintains, and records it at the leader (joining.md §5.1).</summary>
-internal sealed class VoterTarget(Instance instance, Member member)
+internal sealed class VoterTarget(
+    Instance instance,
+    Partition root,
+    PeerView peers,
+    ICatalog catalog,
+    AutopilotRows rows,
+    IEventLog eventLog
+)
 {
     /// <summary>The highest target that a setting or a command may name. A replacement votes before its predecessor stops voting.</summary>
     public const int Max = Limits.MaxVoters - 2;
@@ -23,11 +30,9 @@ internal sealed class VoterTarget(Instance instance, Member member)
 
     private int Setting => instance.Settings.Voters;
 
-    private VoterTargetRow Recorded => member.Groups!.Catalog.VoterTarget;
+    private VoterTargetRow Recorded => catalog.VoterTarget;
 
-    private AutopilotRows Rows => member.Groups!.Planner.AutopilotRows;
-
-    private ClusterConfiguration Present => member.Sessions.Configuration;
+    private ClusterConfiguration Present => root.Sessions.Configuration;
 
     /// <summary>Sets the target for an operator. The answer is an error, or <see langword="null"/> on success.</summary>
     public void Set(int voters, Action<ChangeError?> answer)
@@ -35,20 +40,20 @@ internal sealed class VoterTarget(Instance instance, Member member)
         if (voters is < 1 or > Max)
             answer(ChangeError.Refused($"the number of voters must be from 1 to {Max}, but it is {voters}"));
         else
-            Rows.SetTarget(new VoterTargetRow(voters, Setting), answer);
+            rows.SetTarget(new VoterTargetRow(voters, Setting), answer);
     }
 
     public void Poll()
     {
         LogMismatch();
-        if (member.Sessions.Leading)
+        if (root.Sessions.Leading)
         {
             _inherited = Voters;
             Record(WithSharedSetting(Recorded with { Voters = _inherited }));
         }
-        else if (member.Serving && member.Status.Leader != member.Options.Self && member.Health.Survey.IsReachable(member.Status.Leader))
+        else if (root.Sessions.Serving && root.Status.Leader != peers.Self && peers.HasAnnounced(root.Status.Leader))
         {
-            var leader = ManagedFact.Of(member, member.Status.Leader);
+            var leader = ManagedFact.Of(instance, peers, root.Status.Leader);
             if (leader is not { Setting: > 0, Target: 0 }) // a new leader has yet to announce it
                 _inherited = leader.Target;
         }
@@ -57,7 +62,7 @@ internal sealed class VoterTarget(Instance instance, Member member)
     /// <summary>Describes missing voters, and a setting that differs from the target.</summary>
     public IEnumerable<string> Warnings()
     {
-        if (!member.Serving)
+        if (!root.Sessions.Serving)
             yield break;
         int target = Voters;
         if (Present.VoterCount < target)
@@ -72,11 +77,11 @@ internal sealed class VoterTarget(Instance instance, Member member)
         if (_inherited == _loggedTarget || DescribeMismatch() is not { } mismatch)
             return;
         _loggedTarget = _inherited;
-        member.Notes.Log(LogEvent.Setting, 2, mismatch);
+        eventLog.Log(LogEvent.Setting, 2, mismatch);
     }
 
     private string? DescribeMismatch() =>
-        member.Serving && Voters != Setting
+        root.Sessions.Serving && Voters != Setting
             ? $"this member has voters={Setting}, but the cluster's target is {Voters}: change the setting, or run "
                 + $"`quorate autopilot voters {Setting}`"
             : null;
@@ -92,22 +97,18 @@ internal sealed class VoterTarget(Instance instance, Member member)
 
     private VoterTargetRow WithSharedSetting(VoterTargetRow row)
     {
-        bool isShared = Array.TrueForAll(Present.Members, m => ManagedFact.Of(member, m.Id).Setting == Setting);
+        bool isShared = Array.TrueForAll(Present.Members, m => ManagedFact.Of(instance, peers, m.Id).Setting == Setting);
         Mutants.Swap(Mutant.TargetFromOneSetting, ref isShared, true);
         bool isNew = Setting != row.Setting;
         Mutants.Swap(Mutant.SettingsUndoTargetCommand, ref isNew, true);
         return isShared && isNew ? new VoterTargetRow(row.Setting == 0 ? Math.Max(row.Voters, Setting) : Setting, Setting) : row;
     }
 
-    private void Record(VoterTargetRow next) => Rows.UpdateTarget(next, next.Voters == Voters ? null : ReportChange);
+    private void Record(VoterTargetRow next) => rows.UpdateTarget(next, next.Voters == Voters ? null : ReportChange);
 
     private void ReportChange()
     {
-        member.Notes.Log(
-            LogEvent.Configuration,
-            1,
-            $"autopilot: the target is now {Setting} voters, because all members have that setting"
-        );
+        eventLog.Log(LogEvent.Configuration, 1, $"autopilot: the target is now {Setting} voters, because all members have that setting");
         instance.Audit?.Changed(new(IAudit.Autopilot, "", "autopilot voters", Setting.ToString(CultureInfo.InvariantCulture), IAudit.Done));
     }
 }

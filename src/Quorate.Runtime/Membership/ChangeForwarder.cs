@@ -1,99 +1,81 @@
-using Quorate.Transport;
+using Quorate.Runtime.Groups;
 
 namespace Quorate.Runtime.Membership;
 
 /// <summary>An operator's membership change. Only <see cref="MembershipChange.Voters"/> has several ids.</summary>
-internal sealed record ChangeRequest(MembershipChange Change, byte[] Ids, string Address = "");
+internal sealed record ChangeRequest(MembershipChange Change, byte[] Ids, string Address = "")
+{
+    public static ChangeRequest Read(ref ByteReader r) => new((MembershipChange)r.Byte(), r.Sized().ToArray(), r.Text());
+
+    public void Write(ByteWriter w)
+    {
+        w.Byte((byte)Change);
+        w.Sized(Ids);
+        w.Text(Address);
+    }
+}
 
 /// <summary>
 /// Performs an operator's membership change at the leader, whichever member has authorized it. An answer is an error, or
 /// <see langword="null"/> on success.
 /// </summary>
-internal sealed class ChangeForwarder(Member member)
+internal sealed class ChangeForwarder(Partition root, RulesMonitor rules, MemberDrains? drains, ForwardedRequests<ChangeError?> requests)
 {
-    private readonly List<(ulong Number, ReplicaId Leader, Action<ChangeError?> Answer)> _sent = [];
-    private ulong _lastNumber = PeerFacts.NonceOf(member.Now); // an answer to an earlier process must match no request
-
     /// <summary>Sends the request to the leader. If that is impossible, this member refuses it.</summary>
     public void Submit(ChangeRequest request, Action<ChangeError?> answer)
     {
-        var leader = member.Status.Leader;
-        bool isFollower = !leader.IsNone && leader != member.Options.Self && !member.Status.OrdersRequests;
-        ulong number = unchecked(++_lastNumber);
-        if (
-            !isFollower
-            || !member.Rules.HasAnnounced(leader, Since.ForwardedChanges)
-            || Begin(leader, number, isAnswer: false) is not { } w
-        )
-        {
+        var leader = root.Status.Leader;
+        bool isFollower = !leader.IsNone && leader != root.Sessions.Self && !root.Status.OrdersRequests;
+        ulong number = requests.NextNumber();
+        if (!isFollower || !rules.HasAnnounced(leader, Since.ForwardedChanges) || !requests.TrySend(leader, number, request.Write, answer))
             Execute(request, answer);
-            return;
-        }
-        w.Byte((byte)request.Change);
-        w.Sized(request.Ids);
-        w.Text(request.Address);
-        member.Mesh.End(leader);
-        _sent.Add((number, leader, answer));
     }
 
-    public void OnLinkDown(ReplicaId peer)
-    {
-        foreach (var (number, _, _) in _sent.FindAll(sent => sent.Leader == peer))
-            Complete(number, ChangeError.Unknown("the link to the leader was lost"));
-    }
+    public void OnLinkDown(ReplicaId peer) => requests.CompleteAllSentTo(peer, ChangeError.Unknown("the link to the leader was lost"));
 
     /// <summary>Handles a request or an answer. Returns false if the frame is malformed.</summary>
     public bool OnFrame(ReplicaId from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);
-        ulong number = r.UInt64();
-        if (r.Bool())
+        var (number, isAnswer) = ForwardedRequests<ChangeError?>.ReadHeader(ref r);
+        if (isAnswer)
         {
             var error = ChangeError.Read(ref r);
             if (r.Ok)
-                Complete(number, error);
+                requests.Complete(number, error);
             return r.Ok;
         }
-        var request = new ChangeRequest((MembershipChange)r.Byte(), r.Sized().ToArray(), r.Text());
+        var request = ChangeRequest.Read(ref r);
         if (!r.Ok || request is not ({ Change: MembershipChange.Voters } or { Change: < MembershipChange.Voters, Ids.Length: 1 }))
             return false;
-        if (member.Sessions.Configuration.Find(from) is null)
+        if (root.Sessions.Configuration.Find(from) is null)
             Answer(from, number, ChangeError.NotInCluster);
         else
             Execute(request, error => Answer(from, number, error));
         return true;
     }
 
+    /// <summary>
+    /// Performs a change at this member. A member that holds group replicas is drained before it is removed, and the answer reports the
+    /// progress.
+    /// </summary>
+    public void Execute(MembershipChange change, ReplicaId id, string address, Action<ChangeError?> answer)
+    {
+        if (change == MembershipChange.Remove && drains?.DrainForRemoval(id) is { } moving)
+            answer(moving);
+        else if (change == MembershipChange.Keep && drains is not null)
+            drains.Keep(id, answer);
+        else
+            root.Membership.Change(change, id, address, answer);
+    }
+
     private void Execute(ChangeRequest request, Action<ChangeError?> answer)
     {
         if (request.Change == MembershipChange.Voters)
-            member.Membership.SetVoters(Array.ConvertAll(request.Ids, static id => new ReplicaId(id)), answer);
+            root.Membership.SetVoters(Array.ConvertAll(request.Ids, static id => new ReplicaId(id)), answer);
         else
-            member.Change(request.Change, new ReplicaId(request.Ids[0]), request.Address, answer);
+            Execute(request.Change, new ReplicaId(request.Ids[0]), request.Address, answer);
     }
 
-    private void Answer(ReplicaId to, ulong number, ChangeError? error)
-    {
-        if (Begin(to, number, isAnswer: true) is not { } w)
-            return;
-        ChangeError.Write(w, error);
-        member.Mesh.End(to);
-    }
-
-    private void Complete(ulong number, ChangeError? error)
-    {
-        if (_sent.FindIndex(sent => sent.Number == number) is not (>= 0 and var at))
-            return;
-        var answer = _sent[at].Answer;
-        _sent.RemoveAt(at);
-        answer(error);
-    }
-
-    private ByteWriter? Begin(ReplicaId to, ulong number, bool isAnswer)
-    {
-        var w = member.Mesh.Begin(to, FrameKind.Changes);
-        w?.UInt64(number);
-        w?.Bool(isAnswer);
-        return w;
-    }
+    private void Answer(ReplicaId to, ulong number, ChangeError? error) => requests.Answer(to, number, w => ChangeError.Write(w, error));
 }

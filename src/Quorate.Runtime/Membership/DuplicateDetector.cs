@@ -52,7 +52,7 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
         bool wasProven = earlier is { IsProven: true };
         if (!claim.HasTwin && !wasProven)
             _refusers.Remove(peer.Value); // the peer has since found the other process to be gone or outdated
-        if (!claim.HasTwin || member.PeerDirectories.IsOlder(peer))
+        if (!claim.HasTwin || member.Directories.Peers.IsOlder(peer))
             return;
         var refusals = _refusers[peer.Value] = wasProven ? known with { Last = member.Now.Micros } : Refusals.After(earlier, member.Now);
         if (refusals.IsProven && !wasProven)
@@ -113,7 +113,7 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
     }
 
     /// <summary>Determines whether this process is a quorum with members that have dialed it, and that are no duplicates themselves.</summary>
-    private bool HasQuorumOfOriginals() => Membership.HasQuorum(member.KnownConfiguration, new Originals(member));
+    private bool HasQuorumOfOriginals() => Membership.HasQuorum(member.KnownConfiguration, new Originals(member.PeerView));
 
     private string DescribeSelf() =>
         $"another process already runs as member {member.Options.Self.Value}, according to "
@@ -121,11 +121,9 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
         + "cluster. Stop it, or restart it if the other process has been stopped. To use a copy of a data directory, run `quorate "
         + "recover` on the copy, and give it its own member list";
 
-    private readonly struct Originals(Member member) : IVoterValues
+    private readonly struct Originals(PeerView peers) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter) =>
-            voter.Id == member.Options.Self || (member.Mesh.IsUpBothWays(voter.Id) && member.Facts.Of(voter.Id) is { IsDuplicate: false })
-                ? 1
-                : 0;
+            voter.Id == peers.Self || (peers.IsLinkedBothWays(voter.Id) && peers.FactOf(voter.Id) is { IsDuplicate: false }) ? 1 : 0;
     }
 }

@@ -30,12 +30,12 @@ internal sealed class EditedServerLines(Member member, WaitingJoiners joiners, b
             return null;
         ServerLine[] added = [.. Lines.Where(line => Stored.Find(line.MemberId) is null)];
         var unlisted = Array.FindAll(Stored.Members, m => !Lines.Any(line => line.MemberId == m.Id));
-        var stopped = Array.FindAll(unlisted, m => !IsRunning(m.Id));
+        var stopped = Array.FindAll(unlisted, m => !member.PeerView.IsLinked(m.Id));
         string difference =
             $"the server.N lines of member {member.Options.Self.Value} ({Describe(Lines)}) differ from the stored membership "
             + $"({Describe(Stored.Members.Select(ServerLine.Of))}), which editing a file does not change. "
             + "If the file is outdated, correct it and restart that member. To apply the file instead, ";
-        if (Array.Find(added, line => !joiners.IsWaiting(line.MemberId)) is { } absent)
+        if (Array.Find(added, line => !joiners.IsWaiting(line.MemberId, member.Now)) is { } absent)
             return stopped.Length == 0 ? null : $"{difference}start server {absent.Id}, and read this status again";
         string steps = string.Join(", then ", Steps(added, stopped));
         string rest = stopped.Length < unlisted.Length ? ". Then stop the servers that are to leave, and read this status again" : "";
@@ -47,15 +47,14 @@ internal sealed class EditedServerLines(Member member, WaitingJoiners joiners, b
 
     private bool Matches(ClusterConfiguration configuration) => Describe(Lines) == Describe(configuration.Members.Select(ServerLine.Of));
 
-    private bool IsRunning(ReplicaId id) => id == member.Options.Self || member.Mesh.IsUp(id);
-
     /// <summary>Lists the commands. Removals are last, so that replicas can move, unless a new server needs the address or vote.</summary>
     private IEnumerable<string> Steps(ServerLine[] added, ConfiguredMember[] stopped)
     {
         bool isFull = Stored.VoterCount + added.Length > Limits.MaxVoters;
         var blocking = Array.FindAll(stopped, m => isFull || added.Any(line => line.DialedAddress == m.Address));
         var promoted = Lines.Where(line =>
-            !line.IsObserver && (Stored.Find(line.MemberId) is not { } m || (!ReconfigPlan.IsParticipant(m) && IsRunning(m.Id)))
+            !line.IsObserver
+            && (Stored.Find(line.MemberId) is not { } m || (!ReconfigPlan.IsParticipant(m) && member.PeerView.IsLinked(m.Id)))
         );
         return blocking
             .Select(Removal)

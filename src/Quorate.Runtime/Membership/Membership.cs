@@ -24,6 +24,12 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
 {
     private const long RetryMicros = 250_000;
 
+    /// <summary>The age at which a member's last report is too old to justify its promotion.</summary>
+    private const long PromotionSilenceMicros = 500_000;
+
+    /// <summary>The most entries by which a member may trail the leader when it is promoted. Under load, it always trails by some.</summary>
+    private const long PromotionLagEntries = 10_000;
+
     private readonly ulong[] _linked = new ulong[256];
 
     private long _next;
@@ -326,7 +332,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     public bool CaughtUp(ReplicaId id, Instant now)
     {
         var (applied, heardAt) = sessions.ReportOf(id);
-        return now.Micros - heardAt < 500_000 && applied + 10_000 >= sessions.AppliedIndex && applied > 0;
+        return now.Micros - heardAt < PromotionSilenceMicros && applied + PromotionLagEntries >= sessions.AppliedIndex && applied > 0;
     }
 
     /// <summary>Deletes this member's earlier directories once its current one is a voter (storage.md §2.1).</summary>

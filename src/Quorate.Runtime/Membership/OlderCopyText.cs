@@ -1,3 +1,5 @@
+using Quorate.Storage;
+
 namespace Quorate.Runtime.Membership;
 
 /// <summary>Words the log lines about older copies of data directories (storage.md §6.5).</summary>
@@ -11,13 +13,13 @@ internal static class OlderCopyText
         "create new keys for all members with `quorate keys new`, and write the data again, or restore a backup with `--as-raft`";
 
     /// <summary>Lists the older copies that a member knows of, for its status. A register group has its own advice.</summary>
-    public static IEnumerable<string> Warnings(Member member)
+    public static IEnumerable<string> Warnings(StaleDirectoryDetector ownDirectory, MemberStore store, PeerView peers)
     {
-        if (member.StaleDirectories.HoldsRegisters)
+        if (ownDirectory.HoldsRegisters)
             return [];
-        if (member.Store.History.Witnesses is [var witness, ..])
-            return [member.StaleDirectories.Advice ?? Found(member.Store.DataDirectory, witness)];
-        return member.KnownConfiguration.Members.Where(m => member.RunsOnOlderCopy(m.Id)).Select(static m => OfPeer(m.Id, isOlder: true));
+        if (store.History.Witnesses is [var witness, ..])
+            return [ownDirectory.Advice ?? Found(store.DataDirectory, witness)];
+        return peers.KnownConfiguration.Members.Where(m => peers.RunsOnOlderCopy(m.Id)).Select(static m => OfPeer(m.Id, isOlder: true));
     }
 
     public static string OfPeer(ReplicaId peer, bool isOlder) =>

@@ -45,7 +45,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     public const string Restart = "a restart with the correct data directory and member list";
 
     private readonly ClusterAnswers _answers = new();
-    private readonly SwappedDirectoryDetector _swap = new(member);
+    private readonly SwappedDirectoryDetector _swap = new(member.Options, member.Mesh);
     private readonly ExpectedAddress _expected = new(isNew: !wasFormed);
     private readonly SortedList<byte, ConflictFindings> _reports = [];
     private ConflictFindings _own;
@@ -112,7 +112,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
             : claim with
             {
                 Origin = Origin?.Cluster ?? 0,
-                HasQuorum = VoterReachability.HasQuorum(member),
+                HasQuorum = VoterReachability.HasQuorum(member.PeerView),
                 Defers = TrustsClaims && IsMinority && !HasServed,
             };
 
@@ -181,7 +181,7 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         if (resumesWait)
             _locksExpireAt = now.Micros + LockMicros;
         if (wasFormed && TrustsClaims && member.Options.Instance is null)
-            _swap.Begin();
+            _swap.Begin(member.KnownConfiguration);
     }
 
     private void Update(Instant now)

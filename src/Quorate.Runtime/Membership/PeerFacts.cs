@@ -194,6 +194,9 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     /// <summary>Derives the nonce of a process that starts now.</summary>
     public static ulong NonceOf(Instant now) => (ulong)now.WallMillis * 0x9E3779B97F4A7C15 ^ (ulong)now.Micros;
 
+    /// <summary>Gets the facts that this member announces.</summary>
+    public PeerFact Own => _own;
+
     /// <summary>Gets a counter that grows whenever a link comes up or a peer's client address changes.</summary>
     public long Changes { get; private set; }
 
@@ -216,6 +219,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
     /// <summary>Determines whether a peer is linked in both directions. Otherwise it cannot announce its facts.</summary>
     public bool IsLinked(ReplicaId peer) => mesh.IsUpBothWays(peer);
+
+    public void AnnouncePorts(string client, string secure) => Update(_own with { Client = client, Secure = secure });
 
     public void Announce(bool lowSpace) => Update(_own with { LowSpace = lowSpace });
 

@@ -1,4 +1,4 @@
-using Quorate.Transport;
+using Quorate.Runtime.Groups;
 
 namespace Quorate.Runtime.Membership;
 
@@ -6,86 +6,73 @@ namespace Quorate.Runtime.Membership;
 /// Forwards authorized reconfig requests to the leader, and executes them there (zookeeper.md §2.8). The leader checks the version and
 /// proposes an entry in the same turn, and only while no other change is pending. It keeps no state between the entries of a request.
 /// </summary>
-internal sealed class Reconfigurer(Member member)
+internal sealed class Reconfigurer(
+    Partition root,
+    PeerView peers,
+    RulesMonitor rules,
+    MemberDrains? drains,
+    ForwardedRequests<ReconfigResult> requests
+)
 {
     /// <summary>The time for which a server that waits to join counts as connected. It announces itself ten times per second.</summary>
     private const long JoinerMicros = 1_000_000;
 
-    private readonly Dictionary<ulong, Action<ReconfigResult>> _sent = [];
     private readonly Dictionary<ReplicaId, long> _announced = [];
-    private ulong _lastNumber = PeerFacts.NonceOf(member.Now); // an answer to an earlier process must match no request
 
     /// <summary>Records a bootstrap frame. An unlisted server is not dialed, so nothing else shows that it is running.</summary>
-    public void OnAnnounced(ReplicaId peer) => _announced[peer] = member.Now.Micros;
+    public void OnAnnounced(ReplicaId peer, Instant now) => _announced[peer] = now.Micros;
 
-    public ReconfigPlan Plan(ReconfigRequest request) => new(request, member.Sessions.Configuration, member.Sessions.ConfigurationIndex);
+    public ReconfigPlan Plan(ReconfigRequest request) => new(request, root.Sessions.Configuration, root.Sessions.ConfigurationIndex);
 
     /// <summary>Sends a request to the leader. The answer is called at most once, and never if a frame is lost.</summary>
     /// <returns>The number for <see cref="Forget"/>.</returns>
     public ulong Send(ReconfigRequest request, Action<ReconfigResult> answer)
     {
-        var leader = member.Status.Leader;
-        var number = unchecked(++_lastNumber);
-        if (member.Rules.Validate(Since.Reconfig) is { } older)
+        var leader = root.Status.Leader;
+        var number = requests.NextNumber();
+        if (rules.Validate(Since.Reconfig) is { } older)
             answer(new(ReconfigOutcome.Unsupported, older));
-        else if (leader == member.Options.Self)
+        else if (leader == peers.Self)
             Execute(request, leader, answer);
-        else if (leader.IsNone || Begin(leader, number, isAnswer: false) is not { } w)
+        else if (leader.IsNone || !requests.TrySend(leader, number, request.Write, answer))
             answer(new(ReconfigOutcome.Busy, "the leader is not reachable"));
-        else
-        {
-            request.Write(w);
-            member.Mesh.End(leader);
-            _sent.Add(number, answer);
-        }
         return number;
     }
 
-    public void Forget(ulong number) => _sent.Remove(number);
+    public void Forget(ulong number) => requests.Forget(number);
 
     /// <summary>Handles a request or an answer. Returns false if the frame is malformed.</summary>
     public bool OnFrame(ReplicaId from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);
-        ulong number = r.UInt64();
-        if (r.Bool())
+        var (number, isAnswer) = ForwardedRequests<ReconfigResult>.ReadHeader(ref r);
+        if (isAnswer)
         {
             var result = new ReconfigResult((ReconfigOutcome)r.Byte(), r.Text(), ClusterConfiguration.Decode(r.Sized()), new(r.Byte()));
             if (result.Configuration is null)
                 r.Fail();
-            if (r.Ok && _sent.Remove(number, out var answer))
-                answer(result);
+            if (r.Ok)
+                requests.Complete(number, result);
             return r.Ok;
         }
         var request = ReconfigRequest.Read(ref r);
-        if (r.Ok && member.Sessions.Configuration.Find(from) is not null)
-            Execute(request, from, result => Answer(from, number, result));
+        if (r.Ok && root.Sessions.Configuration.Find(from) is not null)
+            Execute(request, from, result => requests.Answer(from, number, w => Write(w, result)));
         return r.Ok;
     }
 
-    private ByteWriter? Begin(ReplicaId to, ulong number, bool isAnswer)
+    private static void Write(ByteWriter w, ReconfigResult result)
     {
-        var w = member.Mesh.Begin(to, FrameKind.Reconfig);
-        w?.UInt64(number);
-        w?.Bool(isAnswer);
-        return w;
-    }
-
-    private void Answer(ReplicaId to, ulong number, ReconfigResult result)
-    {
-        if (Begin(to, number, isAnswer: true) is not { } w)
-            return;
         w.Byte((byte)result.Outcome);
         w.Text(result.Reason);
         w.Sized((result.Configuration ?? ClusterConfiguration.None).Encode());
         w.Byte(result.Joiner.Value);
-        member.Mesh.End(to);
     }
 
     private void Execute(ReconfigRequest request, ReplicaId origin, Action<ReconfigResult> answer)
     {
         var plan = Plan(request);
-        if (member.Membership.ValidateLeadership() is { } busy)
+        if (root.Membership.ValidateLeadership() is { } busy)
             answer(new(ReconfigOutcome.Busy, busy.Text));
         else if ((plan.Refusal ?? Validate(plan)) is { } refusal)
             answer(refusal);
@@ -101,10 +88,10 @@ internal sealed class Reconfigurer(Member member)
 
     private ReconfigResult? Validate(ReconfigPlan plan)
     {
-        if (member.Rules.Validate(Since.Reconfig) is { } older)
+        if (rules.Validate(Since.Reconfig) is { } older)
             return new(ReconfigOutcome.Unsupported, older);
         bool losesVotes = plan.LosingVotes.Length > 0;
-        bool HasJoined(ConfiguredMember m) => member.Sessions.Configuration.Find(m.Id) is { Returning: true };
+        bool HasJoined(ConfiguredMember m) => root.Sessions.Configuration.Find(m.Id) is { Returning: true };
         if (losesVotes && Array.Find(plan.Next.Members, m => HasJoined(m) && IsCatchingUp(m)) is { } joiner)
             return new(ReconfigOutcome.Busy, $"server.{ServerLine.Of(joiner).Id} is still catching up");
         var participants = Array.FindAll(plan.Next.Members, ReconfigPlan.IsParticipant);
@@ -122,7 +109,7 @@ internal sealed class Reconfigurer(Member member)
     {
         int connectedVoters = ConnectedVoters(plan.Next);
         bool areEnough = connectedVoters > 1 && 2 * connectedVoters > plan.Next.VoterCount;
-        return plan.LosingVotes.Length > (areEnough ? 1 : 0) || plan.Leaving.Any(m => member.Groups?.Drains.HoldsData(m.Id) == true);
+        return plan.LosingVotes.Length > (areEnough ? 1 : 0) || plan.Leaving.Any(m => drains?.HoldsData(m.Id) == true);
     }
 
     /// <summary>Determines whether a running voter should stay, because no other could fail while a new server catches up.</summary>
@@ -132,7 +119,7 @@ internal sealed class Reconfigurer(Member member)
         return 2 * (ConnectedVoters(plan.Next) - 1) <= plan.Next.VoterCount
             && plan.LosingVotes.Any(IsConnected)
             && plan.Joining.Any(IsCatchingUp)
-            && (plan.Validate(joined) ?? member.Membership.ValidateAdditions(joined)) is null;
+            && (plan.Validate(joined) ?? root.Membership.ValidateAdditions(joined)) is null;
     }
 
     private int ConnectedVoters(ClusterConfiguration configuration) => configuration.Members.Count(m => m.Voter && IsConnected(m));
@@ -148,11 +135,11 @@ internal sealed class Reconfigurer(Member member)
 
     /// <summary>Takes unreachable voters first, which keeps the quorum. The client's member is last, because it sends each step.</summary>
     private ConfiguredMember FirstToLoseVote(ReconfigPlan plan, ReplicaId origin) =>
-        plan.LosingVotes.MinBy(m => (IsConnected(m), m.Id == origin, m.Id == member.Options.Self))!;
+        plan.LosingVotes.MinBy(m => (IsConnected(m), m.Id == origin, m.Id == peers.Self))!;
 
     private void Propose(ReconfigPlan plan, ClusterConfiguration next, Action<ReconfigResult> answer)
     {
-        if (member.Membership.ValidateAdditions(next) is { } error)
+        if (root.Membership.ValidateAdditions(next) is { } error)
         {
             answer(new(ReconfigOutcome.Invalid, error));
             return;
@@ -161,7 +148,7 @@ internal sealed class Reconfigurer(Member member)
             next == plan.Next
                 ? new(ReconfigOutcome.Done, "", next, Array.Find(plan.Joining, IsCatchingUp)?.Id ?? ReplicaId.None)
                 : new(ReconfigOutcome.Partial, "it needs further steps", next);
-        member.Membership.Propose(next, (outcome, reason) => answer(
+        root.Membership.Propose(next, (outcome, reason) => answer(
                 outcome switch
                 {
                     AnswerKind.Done => committed,
@@ -176,7 +163,7 @@ internal sealed class Reconfigurer(Member member)
     private ReconfigResult? Drain(ReconfigPlan plan)
     {
         foreach (var leaving in plan.Leaving.Where(m => !IsConnected(m)).Concat(plan.Leaving.Where(IsConnected)))
-            if (member.Groups?.Drains.DrainForRemoval(leaving.Id) is { } reason)
+            if (drains?.DrainForRemoval(leaving.Id) is { } reason)
                 return new(reason.Kind == ChangeFailure.Draining ? ReconfigOutcome.Draining : ReconfigOutcome.Invalid, reason.Text);
         return null;
     }
@@ -184,10 +171,10 @@ internal sealed class Reconfigurer(Member member)
     private bool IsCatchingUp(ConfiguredMember m) => m.Returning && IsConnected(m);
 
     private bool IsConnected(ConfiguredMember m) =>
-        m.Id == member.Options.Self
+        m.Id == peers.Self
         || (
             m.Voter
-                ? member.Mesh.IsUp(m.Id) && member.Linked.DirectoryOf(m.Id) == m.Directory
-                : member.Mesh.IsUp(m.Id) || (_announced.TryGetValue(m.Id, out long at) && member.Now.Micros - at < JoinerMicros)
+                ? peers.IsLinkedAsRecorded(m)
+                : peers.IsLinked(m.Id) || (_announced.TryGetValue(m.Id, out long at) && root.Sessions.Now.Micros - at < JoinerMicros)
         );
 }

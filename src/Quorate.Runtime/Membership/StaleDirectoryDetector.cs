@@ -167,7 +167,7 @@ internal sealed class StaleDirectoryDetector(
     /// </summary>
     /// <param name="reported">A newer configuration that a peer has reported, because that of a stale directory may be outdated.</param>
     /// <param name="hasConflict">Whether the directory holds a conflicting history, and must therefore be kept.</param>
-    public DiskException? Poll(
+    public ForcedStop? Poll(
         Instant now,
         ReplicaHost host,
         ClusterConfiguration configuration,
@@ -210,13 +210,13 @@ internal sealed class StaleDirectoryDetector(
     /// Discards the directory, so that the member rejoins empty (storage.md §6.3). In a keyed group, operators must replace the member
     /// instead.
     /// </summary>
-    private DiskException? DiscardDirectory()
+    private ForcedStop? DiscardDirectory()
     {
         if (!KnownByDirectory && !store.IdentityWriter.TryAbandonDirectory(source))
             return null; // retried in the next turn
         string line = OlderCopyText.Discarded(store.DataDirectory, KnownByDirectory);
         eventLog.Log(LogEvent.OlderCopy, 3, line);
-        return new DiskException(KnownByDirectory ? DiskFailure.Broken : DiskFailure.OlderCopy, line);
+        return new ForcedStop(KnownByDirectory ? StopReason.OlderCopyWithKey : StopReason.OlderCopy, line);
     }
 
     private static Peer[] WithSavedWitnesses(byte[] witnesses)

@@ -6,7 +6,7 @@ namespace Quorate.Runtime.Membership;
 /// Detects a member that was started in one cluster's place with the data directory of another (storage.md §6.6). It would find its own
 /// cluster at the recorded addresses, and serve that cluster's data to the wrong clients.
 /// </summary>
-internal sealed class SwappedDirectoryDetector(Member member)
+internal sealed class SwappedDirectoryDetector(MemberOptions options, Mesh mesh)
 {
     /// <summary>The clusters of the listed members that expect this member's address to be one of theirs.</summary>
     private readonly SortedList<byte, ulong> _claimants = [];
@@ -18,26 +18,26 @@ internal sealed class SwappedDirectoryDetector(Member member)
     public ulong Owner { get; private set; }
 
     /// <summary>Makes a member that has moved dial its list before the recorded addresses.</summary>
-    public void Begin()
+    public void Begin(ClusterConfiguration known)
     {
-        string listed = member.Options.ListedAddress;
-        string recorded = member.KnownConfiguration.Find(member.Options.Self)?.Address ?? "";
+        string listed = options.ListedAddress;
+        string recorded = known.Find(options.Self)?.Address ?? "";
         bool hasMoved = listed.Length > 0 && recorded.Length > 0 && listed != recorded;
         Mutants.Swap(Mutant.SwappedDirectoryServes, ref hasMoved, false);
         HasMoved = hasMoved;
         if (!hasMoved)
             return;
-        foreach (var (id, address) in member.Options.Members)
-            member.Mesh.DialFirst(id, address);
+        foreach (var (id, address) in options.Members)
+            mesh.DialFirst(id, address);
     }
 
     /// <summary>Records an answer or a call from another cluster. Returns true if it decides the <see cref="Owner"/>.</summary>
     public bool OnAnswer(bool isCall, string address, ClusterClaim claim)
     {
-        if (!HasMoved || Owner != 0 || !(isCall || claim.ListsCaller) || !member.Options.Members.Contains((claim.Member, address)))
+        if (!HasMoved || Owner != 0 || !(isCall || claim.ListsCaller) || !options.Members.Contains((claim.Member, address)))
             return false;
         _claimants[claim.Member.Value] = claim.Cluster;
-        if (2 * _claimants.Values.Count(cluster => cluster == claim.Cluster) > member.Options.Members.Count)
+        if (2 * _claimants.Values.Count(cluster => cluster == claim.Cluster) > options.Members.Count)
             Owner = claim.Cluster;
         return Owner != 0;
     }

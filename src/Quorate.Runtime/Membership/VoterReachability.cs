@@ -31,8 +31,8 @@ internal static class VoterReachability
         configuration.Members.Length > 0 && configuration.Find(peer) is null ? null : Of(configuration, self, mesh);
 
     /// <summary>Determines whether the linked voters that have their data are a quorum.</summary>
-    public static bool HasQuorum(Member member) =>
-        Health.FailureTolerance.Of(member.KnownConfiguration, id => member.KnownConfiguration.IsVoter(id, member.DirectoryOf(id))) >= 0;
+    public static bool HasQuorum(PeerView peers) =>
+        Health.FailureTolerance.Of(peers.KnownConfiguration, id => peers.KnownConfiguration.IsVoter(id, peers.DirectoryOf(id))) >= 0;
 
     /// <summary>Counts the linked voters, including this member.</summary>
     public static int CountReachable(ClusterConfiguration configuration, ReplicaId self, Mesh mesh)

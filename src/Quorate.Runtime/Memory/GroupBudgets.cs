@@ -1,4 +1,6 @@
 using Quorate.Runtime.Groups;
+using Quorate.Runtime.Membership;
+using Quorate.Runtime.Sessions;
 
 namespace Quorate.Runtime.Memory;
 
@@ -6,9 +8,9 @@ namespace Quorate.Runtime.Memory;
 /// Measures this member's replicas of each group that has its own memory budget, and exchanges with the other members which of those
 /// budgets are used up (sessions.md §4.5).
 /// </summary>
-internal sealed class GroupBudgets(Member member)
+internal sealed class GroupBudgets(IReadOnlyList<ConfiguredGroup> configured, SessionHost root, PeerFacts facts, IEventLog eventLog)
 {
-    private readonly ConfiguredGroup[] _limited = [.. member.Options.Groups.Where(static g => g.MemoryBudget is not null)];
+    private readonly ConfiguredGroup[] _limited = [.. configured.Where(static g => g.MemoryBudget is not null)];
 
     /// <summary>The groups whose budget is used up, by member id. An entry is <see langword="null"/> if there are none.</summary>
     private readonly string[]?[] _full = new string[256][];
@@ -27,8 +29,8 @@ internal sealed class GroupBudgets(Member member)
     }
 
     public IEnumerable<string> Warnings() =>
-        member
-            .Sessions.Configuration.Members.SelectMany(m => _full[m.Id.Value] ?? [])
+        root
+            .Configuration.Members.SelectMany(m => _full[m.Id.Value] ?? [])
             .Distinct()
             .Select(static group => $"the memory budget of group {group} is used up: writes that add data to it are refused");
 
@@ -46,7 +48,7 @@ internal sealed class GroupBudgets(Member member)
             for (int i = 0; i < partitions.Count; i++)
                 if (IsSame(partitions[i].Sessions.Group, group.Name))
                     used += partitions[i].Measured?.Live ?? 0;
-            bool wasFull = IsFull(member.Options.Self, group.Name);
+            bool wasFull = IsFull(root.Self, group.Name);
             if (MemoryGauge.Reaches(used, group.MemoryBudget!.Value, wasFull) != wasFull)
                 Change(group, used, isFull: !wasFull);
         }
@@ -64,11 +66,11 @@ internal sealed class GroupBudgets(Member member)
 
     private void Change(ConfiguredGroup group, long used, bool isFull)
     {
-        var self = member.Options.Self;
+        var self = root.Self;
         string[] full = [.. _limited.Where(g => g == group ? isFull : IsFull(self, g.Name)).Select(static g => g.Name)];
         OnReport(self, full);
-        member.Facts.AnnounceFullGroups(full);
-        member.Notes.Log(
+        facts.AnnounceFullGroups(full);
+        eventLog.Log(
             isFull ? LogEvent.NoMemory : LogEvent.MemoryAgain,
             isFull ? 2 : 1,
             $"group {group.Name} uses {MemoryLimits.Text(used)} of its memory budget of {MemoryLimits.Text(group.MemoryBudget!.Value)}: "

@@ -1,9 +1,10 @@
 using System.Globalization;
+using Quorate.Runtime.Sessions;
 
 namespace Quorate.Runtime.Memory;
 
 /// <summary>Reports in the log and the status that the member's partitions have more interests than their limit (memory.md §5).</summary>
-internal sealed class InterestWarning(Member member)
+internal sealed class InterestWarning(long limit, TurnTime time, IEventLog eventLog)
 {
     private const long LogIntervalMicros = 600_000_000;
 
@@ -14,17 +15,15 @@ internal sealed class InterestWarning(Member member)
     public string? Text =>
         !_isExceeded
             ? null
-            : string.Create(
-                CultureInfo.InvariantCulture,
-                $"more than {member.Options.Memory.WatchInterests:N0} primitives were watched recently, "
-            ) + "so a watch that is resumed later may report a gap: watch fewer primitives or raise memoryBudget";
+            : string.Create(CultureInfo.InvariantCulture, $"more than {limit:N0} primitives were watched recently, ")
+                + "so a watch that is resumed later may report a gap: watch fewer primitives or raise memoryBudget";
 
     public void OnCounted(long interests)
     {
-        _isExceeded = interests > member.Options.Memory.WatchInterests;
-        if (!_isExceeded || member.Now.Micros < _logAt)
+        _isExceeded = interests > limit;
+        if (!_isExceeded || time.Now.Micros < _logAt)
             return;
-        _logAt = member.Now.Micros + LogIntervalMicros;
-        member.Notes.Log(LogEvent.WatchesDisplaced, 2, Text!);
+        _logAt = time.Now.Micros + LogIntervalMicros;
+        eventLog.Log(LogEvent.WatchesDisplaced, 2, Text!);
     }
 }

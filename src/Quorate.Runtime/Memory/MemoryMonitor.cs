@@ -21,10 +21,10 @@ internal sealed class MemoryMonitor(Member member)
     private const int GrowthPerStep = 64 * 1024;
     private const int MaxSteps = 32;
 
-    private readonly ReplayLimit _replay = new(member);
+    private readonly ReplayLimit _replay = new(member.Options.Memory, member.RootPartition, member.Groups);
     private readonly MemoryGauge _gauge = new(member.Options.Memory);
     private readonly MemoryLevel[] _reported = new MemoryLevel[256];
-    private readonly GroupBudgets _groups = new(member);
+    private readonly GroupBudgets _groups = new(member.Options.Groups, member.Sessions, member.Facts, member.Notes);
     private MemoryUse _partitions;
     private int _highPeers;
     private int _fullPeers;
@@ -32,9 +32,9 @@ internal sealed class MemoryMonitor(Member member)
     private long _held;
     private bool _isCompacting;
 
-    public MemoryAccount Account { get; } = new(member);
+    public MemoryAccount Account { get; } = new(member.Options, member.Sessions, member.Groups, member.Loads, member.Store);
 
-    public InterestWarning Interests { get; } = new(member);
+    public InterestWarning Interests { get; } = new(member.Options.Memory.WatchInterests, member.Sessions.Time, member.Notes);
 
     public MemoryLimits Limits => member.Options.Memory;
 

@@ -1,3 +1,4 @@
+using Quorate.Runtime.Groups;
 using Quorate.Runtime.Replica;
 
 namespace Quorate.Runtime.Memory;
@@ -6,7 +7,7 @@ namespace Quorate.Runtime.Memory;
 /// Keeps the memory that a restart needs near the budget (sessions.md §4.5). Partitions replay their logs independently, so all may
 /// pass through their peaks at once, although those were never reached together. Snapshots of partitions that have shrunk prevent that.
 /// </summary>
-internal sealed class ReplayLimit(Member member)
+internal sealed class ReplayLimit(MemoryLimits limits, Partition root, GroupHost? groups)
 {
     private long _deletedInPartitions;
 
@@ -21,15 +22,14 @@ internal sealed class ReplayLimit(Member member)
     /// <returns>The use for the gauge: if the snapshots fall far behind, what a restart would need counts as held.</returns>
     public MemoryUse Check(in MemoryUse use)
     {
-        if (member.Groups is not { } groups || use.Live == member.Host!.Peak.Live)
+        if (groups is null || use.Live == root.Host!.Peak.Live)
             return use; // the root alone stayed within the budget
-        var limits = member.Options.Memory;
-        long needed = use.Live + Deleted(member.Host) + _deletedInPartitions;
+        long needed = use.Live + Deleted(root.Host) + _deletedInPartitions;
         Mutants.Swap(Mutant.ReplayPeaksAddUp, ref needed, 0);
         if (needed <= limits.Data)
             return use;
         long share = limits.Slack / 2 / (groups.All.Count + 1);
-        Shorten(member.Host, share);
+        Shorten(root.Host, share);
         for (int i = 0; i < groups.All.Count; i++)
             Shorten(groups.All[i].Host!, share);
         OnPartitionsMeasured(groups.All);

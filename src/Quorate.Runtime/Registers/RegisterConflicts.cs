@@ -1,5 +1,6 @@
 using Quorate.Runtime.Membership;
 using Quorate.Storage;
+using Quorate.Transport;
 
 namespace Quorate.Runtime.Registers;
 
@@ -8,14 +9,21 @@ namespace Quorate.Runtime.Registers;
 /// had not yet checked its directory when it voted. If one of them later recognizes a copy, two quorums may have decided different values.
 /// <see cref="VotingPartners"/> finds such a copy while it is down.
 /// </summary>
-internal sealed class RegisterConflicts(Member member)
+internal sealed class RegisterConflicts(
+    PeerView peers,
+    Mesh mesh,
+    PeerFacts facts,
+    DirectoryChecks directories,
+    MemberStore store,
+    IEventLog eventLog
+)
 {
     // The keys of the records in the file "history".
     private const int UninformedRecord = 0;
     private const int PartnersRecord = 1;
 
-    private readonly List<byte> _uninformed = [.. member.Store.History.RecordOf(UninformedRecord)];
-    private readonly VotingPartners _partners = new(member, PartnersRecord);
+    private readonly List<byte> _uninformed = [.. store.History.RecordOf(UninformedRecord)];
+    private readonly VotingPartners _partners = new(peers, directories.Peers, store, PartnersRecord);
     private RegisterFacts? _announced;
     private long _records = -1;
     private long _linkChanges;
@@ -25,16 +33,16 @@ internal sealed class RegisterConflicts(Member member)
     public ReplicaId Copy { get; private set; }
 
     /// <summary>Gets the conflict and its remedy, or nothing.</summary>
-    public string[] Messages => Copy.IsNone ? [] : [new RegisterAdvice(member, Copy).Conflict];
+    public string[] Messages => Copy.IsNone ? [] : [new RegisterAdvice(peers, store, Copy).Conflict];
 
     /// <summary>Gets a value indicating whether this member has voted on an older copy, or cannot rule that out.</summary>
-    private bool IsOwn => member.HasOlderCopy && member.Store.History.Witnesses.AsSpan().ContainsAny([.. _uninformed]);
+    private bool IsOwn => directories.Own.IsStale && store.History.Witnesses.AsSpan().ContainsAny([.. _uninformed]);
 
     /// <inheritdoc cref="RegisterFacts.IsBehindCopy"/>
     private bool IsBehindCopy(ClusterConfiguration configuration)
     {
         foreach (var m in configuration.Members)
-            if (member.StaleDirectories.IsRejectedBy(m.Id) && member.RunsOnOlderCopy(m.Id))
+            if (directories.Own.IsRejectedBy(m.Id) && peers.RunsOnOlderCopy(m.Id))
                 return true;
         return false;
     }
@@ -43,26 +51,26 @@ internal sealed class RegisterConflicts(Member member)
 
     /// <param name="configuration">The group's members.</param>
     /// <param name="records">The number of durable records, or -1 until they are loaded.</param>
-    public void Poll(ClusterConfiguration configuration, long records)
+    public void Poll(Instant now, ClusterConfiguration configuration, long records)
     {
-        bool hasVoted = _records >= 0 && records > _records && member.StaleDirectories.IsAcceptedByQuorum(configuration);
+        bool hasVoted = _records >= 0 && records > _records && directories.Own.IsAcceptedByQuorum(configuration);
         _records = records;
         _hasVoted |= hasVoted;
         UpdateUninformed(configuration, hasVoted);
-        bool hasNews = _partners.Update(configuration, hasVoted) || _linkChanges != member.Mesh.LinkChanges;
-        _linkChanges = member.Mesh.LinkChanges;
-        var found = IsOwn ? member.Options.Self : FindContradiction(configuration);
+        bool hasNews = _partners.Update(now, configuration, hasVoted) || _linkChanges != mesh.LinkChanges;
+        _linkChanges = mesh.LinkChanges;
+        var found = IsOwn ? peers.Self : FindContradiction(now, configuration);
         bool isBehindCopy = IsBehindCopy(configuration);
         bool isAnnounced =
             ReferenceEquals(_announced?.Configuration, configuration)
             && (_announced!.Copy, _announced.IsBehindCopy) == (found, isBehindCopy);
         if (hasNews || !isAnnounced)
-            member.Facts.Announce(_announced = new RegisterFacts(configuration, found, isBehindCopy, _partners.States));
+            facts.Announce(_announced = new RegisterFacts(configuration, found, isBehindCopy, _partners.States));
         var copy = found.IsNone ? FindReported(configuration) : found;
         if (copy == Copy)
             return;
         Copy = copy;
-        member.Notes.Log(LogEvent.HistoryConflict, copy.IsNone ? 1 : 3, RegisterAdvice.LogLine(copy));
+        eventLog.Log(LogEvent.HistoryConflict, copy.IsNone ? 1 : 3, RegisterAdvice.LogLine(copy));
     }
 
     private void UpdateUninformed(ClusterConfiguration configuration, bool hasVoted)
@@ -70,18 +78,18 @@ internal sealed class RegisterConflicts(Member member)
         bool hasChanged = false;
         foreach (var m in configuration.Members)
         {
-            if (member.StaleDirectories.IsAcceptedBy(m.Id))
+            if (directories.Own.IsAcceptedBy(m.Id))
                 hasChanged |= _uninformed.Remove(m.Id.Value);
             else if (hasVoted)
                 hasChanged |= TryAdd(m.Id.Value);
         }
-        foreach (byte witness in _hasVoted ? member.Store.History.Witnesses : [])
+        foreach (byte witness in _hasVoted ? store.History.Witnesses : [])
             if (configuration.Find(new ReplicaId(witness)) is null) // it has joined after the copy was taken
                 hasChanged |= TryAdd(witness);
         if (!hasChanged)
             return;
-        member.Store.History.SetRecord(UninformedRecord, [.. _uninformed]);
-        member.Store.History.SaveAndSync();
+        store.History.SetRecord(UninformedRecord, [.. _uninformed]);
+        store.History.SaveAndSync();
     }
 
     private bool TryAdd(byte id)
@@ -92,7 +100,7 @@ internal sealed class RegisterConflicts(Member member)
         return true;
     }
 
-    private ReplicaId FindContradiction(ClusterConfiguration configuration)
+    private ReplicaId FindContradiction(Instant now, ClusterConfiguration configuration)
     {
         foreach (var m in configuration.Members)
         foreach (var state in FactsOf(m.Id)?.Partners ?? [])
@@ -101,7 +109,7 @@ internal sealed class RegisterConflicts(Member member)
                 continue;
             if (!IsResolved(state, configuration, FactsOf(m.Id)!.Configuration))
                 return state.Member;
-            _partners.Forget(state.Directory);
+            _partners.Forget(now, state.Directory);
             _announced = null;
         }
         return ReplicaId.None;
@@ -111,7 +119,7 @@ internal sealed class RegisterConflicts(Member member)
     private bool IsResolved(in SeenDirectory copied, ClusterConfiguration own, ClusterConfiguration other)
     {
         var id = copied.Member;
-        ulong present = member.DirectoryOf(id);
+        ulong present = peers.DirectoryOf(id);
         bool isEmptied = present != 0 && present != copied.Directory && !own.Names(id, present) && !other.Names(id, present);
         return isEmptied || (own.Find(id) ?? other.Find(id)) is null;
     }
@@ -124,5 +132,5 @@ internal sealed class RegisterConflicts(Member member)
         return ReplicaId.None;
     }
 
-    private RegisterFacts? FactsOf(ReplicaId peer) => member.Mesh.IsUp(peer) ? member.Facts.Of(peer)?.Registers : null;
+    private RegisterFacts? FactsOf(ReplicaId peer) => mesh.IsUp(peer) ? peers.FactOf(peer)?.Registers : null;
 }

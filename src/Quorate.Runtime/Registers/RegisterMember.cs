@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using Quorate.Protocols.CasPaxos;
 using Quorate.Runtime.Bootstrap;
@@ -12,6 +13,7 @@ namespace Quorate.Runtime.Registers;
 /// Hosts a member of a leaderless register group (CASPaxos). It has no sessions or frontend, and sends no snapshots, because each replica
 /// keeps its own records. Membership changes use epochs (decision 0013).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RegisterMember : IMemberKind
 {
     /// <summary>The name of the protocol in settings and in the data directory.</summary>
@@ -52,7 +54,7 @@ public sealed class RegisterMember : IMemberKind
     internal string QuorumLoss =>
         (Group is { LossLogged: true } || (_host is not null && Advice.OlderCopies.Length > 0)) && Advice.IsQuorumLost ? Advice.Loss : "";
 
-    private RegisterAdvice Advice => new(_member!, _conflicts!.Copy);
+    private RegisterAdvice Advice => new(_member!.PeerView, _member.Store, _conflicts!.Copy);
 
     private ReplicaId Self => _member!.Options.Self;
 
@@ -83,7 +85,7 @@ public sealed class RegisterMember : IMemberKind
                 if (!m.Voter)
                     continue;
                 voters++;
-                if (_member!.DirectoryOf(m.Id) is var directory and not 0 && directory == m.Directory && !_member.RunsOnOlderCopy(m.Id))
+                if (_member!.PeerView.IsLinkedAsRecorded(m) && !_member.PeerView.RunsOnOlderCopy(m.Id))
                     here++;
             }
             return here > voters / 2;
@@ -96,8 +98,7 @@ public sealed class RegisterMember : IMemberKind
             ? formed.With(new ConfiguredMember(store.Identity.Self, store.Identity.Directory, false, ""))
             : stored?.Configuration;
 
-    void IMemberKind.Open(Instant now, Member member, BootstrapRecord? stored, string ownAddress) =>
-        (_member, _conflicts) = (member, new RegisterConflicts(member));
+    void IMemberKind.Open(Instant now, Member member, BootstrapRecord? stored, string ownAddress) => _member = member;
 
     void IMemberKind.Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed)
     {
@@ -105,11 +106,14 @@ public sealed class RegisterMember : IMemberKind
         host.Start(now, Self, seed, formed);
     }
 
-    PeerFact IMemberKind.Listen(ulong life) => new(life, "", MemberFeatures.RegisterProgress);
+    ulong IMemberKind.Features => MemberFeatures.RegisterProgress;
+
+    void IMemberKind.Start(Instant now) =>
+        _conflicts = new(_member!.PeerView, _member.Mesh, _member.Facts, _member.Directories, _member.Store, _member.Notes);
 
     void IMemberKind.Poll(Instant now)
     {
-        _conflicts!.Poll(((IMemberKind)this).Newest, Group is null ? -1 : Registers.AppliedIndex);
+        _conflicts!.Poll(now, ((IMemberKind)this).Newest, Group is null ? -1 : Registers.AppliedIndex);
         _host!.Suspend(IsSuspended);
         _host.Poll(now);
         _linksNotified = _linksNotified || _member!.Linked.TryNotifyLinks(now, _host);
@@ -147,7 +151,7 @@ public sealed class RegisterMember : IMemberKind
         var next =
             change == MembershipChange.Remove
                 ? Configuration.Without(id)
-                : Configuration.With(new ConfiguredMember(id, _member!.DirectoryOf(id), false, address, Returning: true));
+                : Configuration.With(new ConfiguredMember(id, _member!.PeerView.DirectoryOf(id), false, address, Returning: true));
         _host!.Ask(ProposalKind.Configuration, next, default, (outcome, reason) => answer(ChangeOutcome.ErrorOf(outcome, reason)));
     }
 

@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Registers;
 /// Remembers with which processes a member of a register group last voted while a voter was absent. If two members have voted with
 /// processes that descend from different copies of one directory, they have different histories (history.md §8).
 /// </summary>
-internal sealed class VotingPartners(Member member, int record)
+internal sealed class VotingPartners(PeerView peers, PeerDirectories directories, MemberStore store, int record)
 {
     /// <summary>The number of directories that are remembered. Replaced ones stay, because a copy of them can return.</summary>
     private const int MaxPartners = 2 * Limits.MaxVoters;
@@ -15,7 +15,7 @@ internal sealed class VotingPartners(Member member, int record)
     /// <summary>The shortest interval between two saves of a new journal position.</summary>
     private const long SaveMicros = 100_000;
 
-    private readonly List<Partner> _partners = Read(member.Store.History.RecordOf(record));
+    private readonly List<Partner> _partners = Read(store.History.RecordOf(record));
 
     /// <summary>The first facts of each peer's process. Only those list its earlier starts.</summary>
     private readonly SortedList<byte, PeerFact> _starts = [];
@@ -34,7 +34,7 @@ internal sealed class VotingPartners(Member member, int record)
     }
 
     /// <summary>Records the partners of a vote, and follows their journals. Returns whether there is a new partner.</summary>
-    public bool Update(ClusterConfiguration configuration, bool hasVoted)
+    public bool Update(Instant now, ClusterConfiguration configuration, bool hasVoted)
     {
         bool hasChanged = false;
         bool lacksVoter = LacksVoter(configuration);
@@ -42,8 +42,8 @@ internal sealed class VotingPartners(Member member, int record)
             hasChanged |= m.Voter && TryAdd(m);
         for (int i = 0; lacksVoter && i < _partners.Count; i++)
             FollowJournal(i);
-        if (hasChanged || (_hasNewPositions && member.Now.Micros >= _nextSave))
-            Save(isDurable: hasChanged);
+        if (hasChanged || (_hasNewPositions && now.Micros >= _nextSave))
+            Save(now, isDurable: hasChanged);
         return hasChanged;
     }
 
@@ -55,10 +55,10 @@ internal sealed class VotingPartners(Member member, int record)
         && PeerDirectories.IsBehind(_partners[i].Start, other, knownMapped: 0);
 
     /// <summary>Forgets a directory whose conflict the operator has resolved.</summary>
-    public void Forget(ulong directory)
+    public void Forget(Instant now, ulong directory)
     {
         _partners.RemoveAt(IndexOf(directory));
-        Save(isDurable: true);
+        Save(now, isDurable: true);
     }
 
     private static List<Partner> Read(ReadOnlySpan<byte> saved)
@@ -77,7 +77,7 @@ internal sealed class VotingPartners(Member member, int record)
         return partners;
     }
 
-    private void Save(bool isDurable)
+    private void Save(Instant now, bool isDurable)
     {
         var w = new ByteWriter(256);
         foreach (var (state, start) in _partners)
@@ -87,11 +87,11 @@ internal sealed class VotingPartners(Member member, int record)
             RecentStarts.Write(w, start.EarlierStarts);
             StartPosition.Write(w, start.StartPositions);
         }
-        member.Store.History.SetRecord(record, w.Written.ToArray());
-        member.Store.History.Save();
+        store.History.SetRecord(record, w.Written.ToArray());
+        store.History.Save();
         if (isDurable)
-            member.Store.History.Sync();
-        (_hasNewPositions, _nextSave) = (false, member.Now.Micros + SaveMicros);
+            store.History.Sync();
+        (_hasNewPositions, _nextSave) = (false, now.Micros + SaveMicros);
     }
 
     private int IndexOf(ulong directory)
@@ -105,7 +105,7 @@ internal sealed class VotingPartners(Member member, int record)
     private bool LacksVoter(ClusterConfiguration configuration)
     {
         foreach (var m in configuration.Members)
-            if (m.Voter && member.DirectoryOf(m.Id) != m.Directory)
+            if (m.Voter && peers.DirectoryOf(m.Id) != m.Directory)
                 return true;
         return false;
     }
@@ -113,9 +113,9 @@ internal sealed class VotingPartners(Member member, int record)
     private bool TryAdd(ConfiguredMember voter)
     {
         bool takesPart =
-            member.DirectoryOf(voter.Id) == voter.Directory
-            && member.Facts.Of(voter.Id) is { IsDuplicate: false, Directory.Begun: true }
-            && !member.RunsOnOlderCopy(voter.Id);
+            peers.DirectoryOf(voter.Id) == voter.Directory
+            && peers.FactOf(voter.Id) is { IsDuplicate: false, Directory.Begun: true }
+            && !peers.RunsOnOlderCopy(voter.Id);
         if (!takesPart || !_starts.TryGetValue(voter.Id.Value, out var start))
             return false;
         int known = IndexOf(voter.Directory);
@@ -132,7 +132,7 @@ internal sealed class VotingPartners(Member member, int record)
     private void FollowJournal(int index)
     {
         var state = _partners[index].State;
-        ulong written = member.PeerDirectories.WrittenBy(state.Member, state.Incarnation);
+        ulong written = directories.WrittenBy(state.Member, state.Incarnation);
         if (written <= state.Written)
             return;
         _partners[index] = _partners[index] with { State = state with { Written = written } };

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Quorate.Protocols.Totem;
 using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Replica;
@@ -9,6 +10,7 @@ namespace Quorate.Runtime.Rings;
 /// Hosts a member of a standalone Totem ring (totem.md §17 H8), which orders messages and configurations in every component of a
 /// partitioned network. It has no bootstrap, voters, sessions or stored state, and any listed member may send.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RingMember : IMemberKind
 {
     /// <summary>The fixed cluster id of rings. It makes the link handshake refuse members of formed clusters.</summary>

@@ -1,3 +1,5 @@
+using Quorate.Runtime.Membership;
+using Quorate.Storage;
 using Quorate.Transport;
 
 namespace Quorate.Runtime.Sessions;
@@ -10,7 +12,7 @@ namespace Quorate.Runtime.Sessions;
 /// Answer: Byte 2; the encoded ages, with the cluster's id as their owner
 /// </code>
 /// </summary>
-internal sealed class AgeExchange(Member member, SessionHost root)
+internal sealed class AgeExchange(Mesh mesh, RulesMonitor rules, IdentityFile identity, SessionHost root)
 {
     private const byte Query = 1;
     private const byte Answer = 2;
@@ -30,7 +32,7 @@ internal sealed class AgeExchange(Member member, SessionHost root)
         if (!needsAges)
             return;
         foreach (var peer in root.Configuration.Members)
-            if (peer.Voter && peer.Id != root.Self && !_hasAnswered[peer.Id.Value] && member.Rules.HasAnnounced(peer.Id, Since.SharedAges))
+            if (peer.Voter && peer.Id != root.Self && !_hasAnswered[peer.Id.Value] && rules.HasAnnounced(peer.Id, Since.SharedAges))
                 Send(peer.Id, Query, []);
     }
 
@@ -42,21 +44,21 @@ internal sealed class AgeExchange(Member member, SessionHost root)
         if (!root.Serving) // its history may be wrong; the query is repeated
             return true;
         if (body[0] == Query)
-            Send(from, Answer, root.Ages.Encode(member.ClusterId));
+            Send(from, Answer, root.Ages.Encode(identity.ClusterId));
         else if (!_hasAnswered[from.Value])
         {
             _hasAnswered[from.Value] = true;
-            root.MergeAges(ChangeAges.Decode(body[1..], member.ClusterId));
+            root.MergeAges(ChangeAges.Decode(body[1..], identity.ClusterId));
         }
         return true;
     }
 
     private void Send(ReplicaId to, byte type, ReadOnlySpan<byte> ages)
     {
-        if (member.Mesh.Begin(to, FrameKind.Ages) is not { } w)
+        if (mesh.Begin(to, FrameKind.Ages) is not { } w)
             return;
         w.Byte(type);
         w.Bytes(ages);
-        member.Mesh.End(to);
+        mesh.End(to);
     }
 }

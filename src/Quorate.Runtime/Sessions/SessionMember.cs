@@ -22,6 +22,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private GroupHost? _groups;
     private RemovalNotifier? _notifier;
     private PeerLoads? _loads;
+    private RulesMonitor? _rules;
     private AgeExchange? _ages;
     private DiskMonitor? _diskSpace;
     private FailureDetectorHost? _peers;
@@ -37,6 +38,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     public FamilyLookups? Families { get; private set; }
     public RemovalNotifier Farewell => _notifier!;
     public PeerLoads Loads => _loads!;
+    public RulesMonitor Rules => _rules!;
+    public ulong Features => frontends.Features;
     public DiskMonitor DiskSpace => _diskSpace!;
 
     /// <summary>Gets the advisory view of which members and clients are alive, or null if this member keeps none.</summary>
@@ -100,18 +103,19 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             member.Seed,
             member.Notes
         );
+        _rules = new RulesMonitor(sessions, member.Facts, member.Store);
         var frontend = frontends.CreateFrontend(machine, sessions, member);
         sessions.SetFrontend(frontend);
         var membership = new Membership.Membership(sessions, member.Notes, Options.Windows, member.Store, ownAddress)
         {
-            Levels = member.Rules,
+            Levels = _rules,
             Servers = Options.Servers,
             KeepsDirectories = Options.Instance is not null,
         };
         _partition = new Partition(0, sessions, frontend, membership, member.Linked) { GridMicros = Options.Agreement.RootsGridMicros };
         _notifier = new RemovalNotifier(sessions, member.Mesh, member.Notes) { AdmittedAt = Options.Instance?.Directory.AdmittedAt };
         _loads = new PeerLoads(member.Mesh, sessions, now);
-        _ages = new AgeExchange(member, sessions);
+        _ages = new AgeExchange(member.Mesh, _rules, identity, sessions);
         if (!Options.WatchesPeers)
             return;
         _peers = new FailureDetectorHost(member.Mesh, Options.Self, Options.CheckInvariants);
@@ -140,7 +144,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         UpdatePeers();
     }
 
-    public PeerFact Listen(ulong life)
+    public void Listen()
     {
         if (Options.Windows.Validate(Configuration.Members.Length) is { } tooMany)
             throw new StorageRefusal(tooMany);
@@ -151,7 +155,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             SecureClientAddress = shared.Listen(ClientAddress, AcceptSecure);
         if (Options.SecureClients is { } secure)
             SecureClientAddress = secure.Doors.Listen(secure.Address, AcceptSecure);
-        return new PeerFact(life, ClientAddress, frontends.Features) { Secure = SecureClientAddress };
+        _member!.Facts.AnnouncePorts(ClientAddress, SecureClientAddress);
     }
 
     private IConnectionOwner? AcceptSecure(Connection connection)
@@ -166,13 +170,13 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _diskSpace = new DiskMonitor(Sessions, member.Facts, member.Notes);
         if (Options.Group is not null || frontends.CatalogOf(Sessions.Machine) is not { } catalog)
             return;
-        _groups = new GroupHost(member, catalog, new PartitionIO(member.Network, member.Seed, member.Notes, frontends));
-        Fences = new FenceLookups(member, Partition, _groups);
-        Families = new FamilyLookups(member, _groups);
+        _groups = new GroupHost(member, catalog, new PartitionIO(member.Disk, member.Network, member.Seed, member.Notes, frontends));
+        Fences = new FenceLookups(new(member.Mesh, FrameKind.Fences, member.Store.Identity), Partition, _groups);
+        Families = new FamilyLookups(new(member.Mesh, FrameKind.Families, member.Store.Identity), Sessions, Rules, _groups);
         if (Options.Instance is { Settings.ReplaceAfterMicros: var replaceAfter })
             _groups.Planner.Automate(replaceAfter);
         _groups.Start(now);
-        member.PeerDirectories.HoldsPartitions = _groups.Assignments.Any(static a => a.State == AssignmentState.Begun);
+        member.Directories.Peers.HoldsPartitions = _groups.Assignments.Any(static a => a.State == AssignmentState.Begun);
     }
 
     public void BeginReading(Instant now)
@@ -189,7 +193,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     public void BeginTurn(Instant now)
     {
         if (!Sessions.Veto.ForgottenStartWitness.IsNone)
-            _member!.StaleDirectories.OnForgottenStart(Sessions.Veto.ForgottenStartWitness);
+            _member!.Directories.Own.OnForgottenStart(Sessions.Veto.ForgottenStartWitness);
         Partition.BeginTurn(now);
         Options.Instance?.Poll(now);
     }
@@ -207,7 +211,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         CheckMemberList();
         _groups?.Poll(now);
         if (_groups is { All.Count: > 0 })
-            _member!.PeerDirectories.HoldsPartitions = true;
+            _member!.Directories.Peers.HoldsPartitions = true;
         Fences?.Poll(now);
         Families?.Poll(now);
         _member!.History.Poll(now);
@@ -272,7 +276,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             FrameKind.Convergent => _groups?.Gossip is not { } gossip || gossip.OnFrame(from.Id, body),
             FrameKind.Fences => Fences is null || Fences.OnFrame(now, from.Id, body),
             FrameKind.Families => Families is null || Families.OnFrame(from.Id, body),
-            FrameKind.DecisionHold => _groups is null || _member!.Hold.OnFrame(from.Id, body),
+            FrameKind.DecisionHold => _groups is null || _member!.Hold.OnFrame(now, from.Id, body),
             FrameKind.Reconfig => Host is null || _member!.Reconfigurer.OnFrame(from.Id, body),
             FrameKind.Changes => Host is null || Options.Group is not null || _member!.Changes.OnFrame(from.Id, body),
             FrameKind.History => _member!.History.OnFrame(from.Id, body),
@@ -350,7 +354,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             return;
 
         // No older release can read this configuration, so an absent observer need not confirm the level.
-        _member.Rules.OnApplied(Since.Reconfig);
+        Rules.OnApplied(Since.Reconfig);
         if (Options.ListedAddress.Length == 0 && configuration.Find(Options.Self) is { } own)
             mesh.Identity = mesh.Identity with { Address = own.Address };
     }

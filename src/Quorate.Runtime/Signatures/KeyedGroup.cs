@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Quorate.Protocols.Pbft;
 using Quorate.Runtime.Bootstrap;
 
@@ -7,6 +8,7 @@ namespace Quorate.Runtime.Signatures;
 /// Describes a group whose members sign their messages. Each member derives the first configuration and the group's identity from the
 /// shared keys file alone, so a Byzantine member cannot give different ones to different peers (pbft.md §17 H6).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyedGroup
 {
     /// <summary>The minimum number of members, which tolerates one Byzantine member (C99 §2).</summary>

@@ -222,7 +222,7 @@ internal sealed class Fleet : IMemberWorld
     /// <summary>A member that was removed starts again in the same process, as a candidate.</summary>
     public void OnStopped(SimMember member)
     {
-        bool joinsAgain = member.Member.Failed is { Failure: DiskFailure.OlderCopy };
+        bool joinsAgain = member.Member.ForcedStop is { StartsEmpty: true };
         member.Kill();
         if (joinsAgain)
             member.Start();

@@ -173,7 +173,7 @@ internal sealed class ScaleCluster : IMemberWorld
                     return false;
                 if (isDone(leader.Member.Sessions.Configuration.Find(IdOf(of))))
                     return true;
-                leader.Member.Change(change, IdOf(of), of.PeerAddress, answer =>
+                leader.Member.Changes.Execute(change, IdOf(of), of.PeerAddress, answer =>
                     OnLogged(leader, 1, $"{change} n{of.Number}: {answer?.Text ?? "done"}")
                 );
                 leader.WakeAfter(1);

@@ -115,7 +115,7 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public override int Marked => _member?.Status.Marked ?? 0;
 
     /// <summary>A member on an older copy of its directory has no loss mark, but it never starts its protocol.</summary>
-    public override bool IsUnmarked => base.IsUnmarked && _member!.StaleDirectories.MayBegin;
+    public override bool IsUnmarked => base.IsUnmarked && _member!.Directories.Own.MayBegin;
     public override bool SnapshotUnderWay => _member?.Host is { SnapshotUnderWay: true };
     public override long AppliedIndex => _member?.Host is null ? 0 : _member.Sessions.AppliedIndex;
     public ulong LedTerm { get; set; }
@@ -274,9 +274,9 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         long wake = member.Poll(now);
         Network.Collect();
         IsWorking = false;
-        if (member.Failed is { } failed)
+        if (member.ForcedStop is { } forced)
         {
-            Note(3, $"stops: {failed.Message}");
+            Note(3, $"stops: {forced.Message}");
             _world.OnStopped(this);
             return;
         }

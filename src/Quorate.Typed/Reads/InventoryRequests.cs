@@ -21,7 +21,7 @@ internal static class InventoryRequests
         else if (operation == InventoryOperation.Memory && client.Sessions.Memory is { } memory)
         {
             client.Out.Byte((byte)AnswerCode.Done);
-            memory.Account.List().Write(client.Out);
+            memory.Account.List(memory.Measure(), memory.Used).Write(client.Out);
         }
         else if (RowKeys.IsName(name) && CoordinationQuery.Read(r) is { } query && Read(store, access, operation, name, query) is { } page)
         {

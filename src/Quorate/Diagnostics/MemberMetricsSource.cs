@@ -60,7 +60,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
                 Clocks = new(member.Clocks.SkewMillis, member.Clocks.LogAheadMillis),
                 AcceptsClients = member.Serving && sessions.AcceptsSessions,
                 HistoryConflicts = member.History.ConflictCount + member.History.SupersededCount,
-                KnowsOlderCopy = formed && (member.PeerDirectories.IgnoresAny || member.IsDuplicate),
+                KnowsOlderCopy = formed && (member.Directories.Peers.IgnoresAny || member.IsDuplicate),
                 StoppedByConflicts = member.History.StoppedCount + member.History.SupersededCount,
                 Damaged = status.Marked,
                 DamagedHighest = status.MarkedHighest,

@@ -452,13 +452,10 @@ internal sealed class MemberRunner : IAsyncDisposable
         _kind.Close();
         Instance?.Dispose();
         _disk!.Dispose();
-        failure ??= Candidacy is null ? _turn!.Failed : null;
+        var forced = failure is null && Candidacy is null ? _turn!.ForcedStop : null;
+        failure ??= forced?.ToException();
         bool hasLeft = failure is null && Stop.IsDraining && Instance?.Managed is { HasDeparted: true };
-        if (
-            hasLeft
-            || (failure is null && Suspension.NeedsRestart)
-            || (Join is not null && failure is DiskException { Failure: DiskFailure.OlderCopy })
-        )
+        if (hasLeft || (failure is null && Suspension.NeedsRestart) || (Join is not null && forced is { StartsEmpty: true }))
         {
             if (Stop.IsReleased)
                 failure = null;

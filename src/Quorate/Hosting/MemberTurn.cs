@@ -57,8 +57,8 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
     /// <summary>Receives each status that is built for the level.</summary>
     public MemberHistory? History { get; set; }
 
-    /// <summary>The journal write failure that stopped the member, if any.</summary>
-    public DiskException? Failed { get; private set; }
+    /// <summary>The reason for which the member stopped by itself, if any.</summary>
+    public ForcedStop? ForcedStop { get; private set; }
 
     public bool Ended { get; private set; }
 
@@ -100,8 +100,8 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         Publish(now);
         if (_isReleased || member.Managed is { HasDeparted: true })
             Retire();
-        if (member.Failed is { } failed)
-            End(failed);
+        if (member.ForcedStop is { } forced)
+            End(forced);
         else if (_closingUntil != 0)
         {
             if (member.Closed || now.Micros >= _closingUntil)
@@ -120,11 +120,11 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         return until == 0 ? wake : Math.Min(wake, until);
     }
 
-    private void End(DiskException? failed)
+    private void End(ForcedStop? forced)
     {
-        Failed = failed;
+        ForcedStop = forced;
         Ended = true;
-        Recording?.End(failed?.Message ?? "asked to"); // the shutdown that follows is not recorded
+        Recording?.End(forced?.Message ?? "asked to"); // the shutdown that follows is not recorded
         member.Dispose();
         Volatile.Write(ref _metrics, _metrics with { Serving = false });
         EventLoop!.Stop();

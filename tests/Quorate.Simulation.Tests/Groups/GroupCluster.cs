@@ -213,7 +213,7 @@ internal sealed class GroupCluster : IMemberWorld
         Until(() => _members.Exists(Leads), "the root has a leader");
         var leader = _members.Find(Leads)!;
         (bool IsThere, string? Text) answer = default;
-        leader.Member.Change(change, new ReplicaId((byte)of.Number), of.PeerAddress, reason => answer = (true, reason?.Text));
+        leader.Member.Changes.Execute(change, new ReplicaId((byte)of.Number), of.PeerAddress, reason => answer = (true, reason?.Text));
         leader.WakeAfter(1);
         Until(() => answer.IsThere, "the leader answers");
         return answer.Text;

@@ -213,7 +213,8 @@ internal sealed class OperatedCluster : IMemberWorld
         Until(
             () =>
             {
-                this[at].Member.Change(change, new ReplicaId((byte)id), this[id].PeerAddress, refusal => isDone |= refusal is null);
+                this[at]
+                    .Member.Changes.Execute(change, new ReplicaId((byte)id), this[id].PeerAddress, refusal => isDone |= refusal is null);
                 this[at].WakeAfter(1);
                 return isDone;
             },

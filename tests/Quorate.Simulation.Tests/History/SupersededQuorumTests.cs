@@ -159,7 +159,9 @@ public class SupersededQuorumTests
     public void A_member_that_installs_a_snapshot_does_not_report_a_lost_change_as_committed()
     {
         var cluster = new OperatedCluster(3);
-        var proposer = LoseChange(cluster, static member => member.Change(MembershipChange.Add, new ReplicaId(4), "m4:1", static _ => { }));
+        var proposer = LoseChange(cluster, static member =>
+            member.Changes.Execute(MembershipChange.Add, new ReplicaId(4), "m4:1", static _ => { })
+        );
         cluster.Write(minWrites: 60);
 
         cluster.StartReady(proposer.Number);

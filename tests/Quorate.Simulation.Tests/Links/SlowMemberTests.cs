@@ -75,7 +75,7 @@ public class SlowMemberTests
         away.Start();
         cluster.Schedule.RunFor(4 * Second);
 
-        Assert.Equal((true, false), (leader.Member.Health.Survey.IsReachable(away.Member.Options.Self), away.Member.Serving));
+        Assert.Equal((true, false), (leader.Member.PeerView.HasAnnounced(away.Member.Options.Self), away.Member.Serving));
         Assert.Equal("the other voters are not a quorum", ClusterHealth.Of(leader.Member).UnsafeToStopReason);
         cluster.Until(() => away.Member.Health.Readiness.HasCaughtUp);
         Assert.False(away.Member.Health.Lag.IsBehindInRoot, "the member became ready before it announced that it had caught up");

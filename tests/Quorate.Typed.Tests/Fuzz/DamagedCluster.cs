@@ -138,7 +138,7 @@ internal sealed class DamagedCluster : IMemberWorld
     /// <summary>A member stops if the log has requests of a later run than its own, because its data must then be an older copy.</summary>
     public void OnStopped(SimMember member)
     {
-        Assert.True(member == Impersonated, $"seed {_seed}: member {member.Number} stopped: {member.Member.Failed}");
+        Assert.True(member == Impersonated, $"seed {_seed}: member {member.Number} stopped: {member.Member.ForcedStop}");
         member.Kill();
     }
 

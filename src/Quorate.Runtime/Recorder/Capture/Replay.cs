@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Reflection;
 using Quorate.Runtime.Frontends;
@@ -23,6 +24,7 @@ internal sealed class ReplayOptions
 }
 
 /// <summary>Describes the result of replaying a flight record.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplayOutcome
 {
     /// <summary>Gets or sets the number of turns that were replayed.</summary>
