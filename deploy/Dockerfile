@@ -1,10 +1,17 @@
 # Build from the root of the repository: docker build -f deploy/Dockerfile -t quorate:0.4.0 .
+# For the native command, add: --build-arg NATIVE=true
 FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+# Some builders set TARGETARCH only with --platform.
 ARG TARGETARCH
+ARG NATIVE=false
+RUN case $NATIVE in true) ;; false) exit 0 ;; *) echo "NATIVE must be true or false" >&2; exit 2 ;; esac; \
+    case $TARGETARCH in "" | "$(dpkg --print-architecture)") cross= ;; *) cross=crossbuild-essential-$TARGETARCH ;; esac; \
+    apt-get update && apt-get install -y --no-install-recommends clang $cross
 WORKDIR /source
 COPY . .
-# Some builders set TARGETARCH only with --platform.
-RUN deploy/build-release "linux-$(echo "${TARGETARCH:-$(uname -m)}" | sed -E 's/amd64|x86_64/x64/; s/aarch64/arm64/')" \
+RUN runtime=linux-$(echo "${TARGETARCH:-$(uname -m)}" | sed -E 's/amd64|x86_64/x64/; s/aarch64/arm64/') \
+    && if [ "$NATIVE" = true ]; then runtime=$runtime-native; fi \
+    && deploy/build-release "$runtime" \
     && mkdir app \
     && tar -xzf artifacts/quorate-*.tar.gz --strip-components=1 -C app
 

@@ -1,4 +1,5 @@
 # Three members on one machine: docker compose -f deploy/compose.yaml up --detach
+# For the native command, first run: docker compose -f deploy/compose.yaml build --build-arg NATIVE=true
 # The ports are published on loopback only. Without QUORATE_SECRET, they admit every caller.
 # Each port has the same number inside and outside its container, so that `quorate status --servers` works from both sides.
 x-member: &member

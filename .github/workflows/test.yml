@@ -88,10 +88,16 @@ jobs:
   image:
     runs-on: ubuntu-latest
     timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        native: [false, true]
     steps:
       - uses: actions/checkout@v4
       - name: Build the image, and start three members
-        run: docker compose -f deploy/compose.yaml up --wait
+        run: |
+          docker compose -f deploy/compose.yaml build --build-arg NATIVE=${{ matrix.native }}
+          docker compose -f deploy/compose.yaml up --wait
 
   # The quick tests that need no Linux system call, signal or other project's program.
   portable:

@@ -6,6 +6,9 @@ namespace Quorate.Cli;
 /// <summary>Prints help. A list of commands shows only the first sentence of each description, and the root's list is grouped.</summary>
 internal static class CommandHelp
 {
+    /// <summary>Gets the commands for learning and testing, which the native build lacks.</summary>
+    public static string[] TestCommands { get; } = ["learn", "bench", "sim", "explore", "chaos", "replay"];
+
     /// <summary>Gets the top-level commands by group, in the order in which they are listed.</summary>
     public static IReadOnlyList<(string Title, string[] Commands)> Groups { get; } =
     [
@@ -52,7 +55,7 @@ internal static class CommandHelp
                 "import",
             ]
         ),
-        ("Test", ["learn", "bench", "sim", "explore", "chaos", "replay"]),
+        ("Test", TestCommands),
         ("Help", ["help", "version", "completion"]),
     ];
 

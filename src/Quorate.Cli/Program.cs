@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
-using System.Runtime.CompilerServices;
 using Quorate.Cli.Data;
 using Quorate.Cli.Dev;
 using Quorate.Cli.Export;
@@ -12,12 +11,8 @@ using Quorate.Cli.Locking;
 using Quorate.Cli.Operate;
 using Quorate.Cli.Prompt;
 using Quorate.Cli.Recover;
-using Quorate.Cli.Replay;
 using Quorate.Cli.Serve;
 using Quorate.Commands;
-using Quorate.Lab.Bench;
-using Quorate.Lab.Chaos;
-using Quorate.Lab.Sim;
 
 namespace Quorate.Cli;
 
@@ -103,19 +98,25 @@ internal static class Program
             HelpCommands.Help(),
             HelpCommands.Version(),
             CompletionCommand.Create(),
-            .. RuntimeFeature.IsDynamicCodeSupported ? LabCommands() : [],
+            .. TestCommands(),
         ]);
 
-    /// <summary>Creates the commands that the tests' Native AOT build leaves out, so that it compiles faster.</summary>
-    private static Command[] LabCommands() =>
+    private static Command[] TestCommands()
+    {
+#if NATIVE
+        return [.. CommandHelp.TestCommands.Select(NativeBuild.Missing)];
+#else
+        return
         [
-            BenchCommand.Create(),
-            SimCommand.Create(),
-            ExploreCommand.Create(),
-            ChaosCommand.Create(),
-            ReplayCommand.Create(),
+            Lab.Bench.BenchCommand.Create(),
+            Lab.Sim.SimCommand.Create(),
+            Lab.Sim.ExploreCommand.Create(),
+            Lab.Chaos.ChaosCommand.Create(),
+            Replay.ReplayCommand.Create(),
             Lessons.LearnCommand.Create(),
         ];
+#endif
+    }
 
     /// <summary>Creates a root. It is a plain command, so that its name does not depend on the executable.</summary>
     private static Command RootOf(params Command[] commands)
@@ -182,6 +183,8 @@ internal static class Program
             else
                 return Fail($"{ParseErrors.Describe(parsed)} (see: {NameOf(parsed.CommandResult)} --help)");
         }
+        if (NativeBuild.IsRunning && parsed.Action is not (HelpWithExample or ShowVersion))
+            NativeBuild.CheckEnvironment();
         return parsed.Invoke(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
     }
 

@@ -133,5 +133,9 @@ public class CommandLineTests
     }
 
     [Fact]
-    public void The_version_is_one_line() => Assert.Equal(new ProcessResult(0, "quorate 0.4.0\n", ""), TestedCommand.Run("--version"));
+    public void The_version_is_one_line()
+    {
+        string variant = TestedCommand.IsNative ? " (native)" : "";
+        Assert.Equal(new ProcessResult(0, $"quorate 0.4.0{variant}\n", ""), TestedCommand.Run("--version"));
+    }
 }

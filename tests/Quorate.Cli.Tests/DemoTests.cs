@@ -130,10 +130,9 @@ public sealed partial class DemoTests : IDisposable
         await Wait.UntilAsync(async () => (await znodes.SendAsync(ZnodeRequest.Read(OpCode.Exists, Instance))).Error == 0);
     }
 
-    /// <summary>Starts the demo on the .NET runtime, because its clients serialize their values by reflection.</summary>
     private ChildProcess StartFilled(params string[] options)
     {
-        var dev = ManagedCommand.Start(_cluster.Command(["--demo", .. options]));
+        var dev = TestedCommand.Start(_cluster.Command(["--demo", "--set", ClusterOptions.SmallSegments, .. options]));
         try
         {
             dev.WaitForOutput("kill -CONT");

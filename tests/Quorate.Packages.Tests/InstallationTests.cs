@@ -74,6 +74,22 @@ public class InstallationTests(PackageFeed feed)
         Assert.Contains("of 1 kills", feed.Run(feed.PathOf("anywhere"), PackageFeed.AtNormalPriority(bench)), StringComparison.Ordinal);
     }
 
+    [Fact, Trait("Tier", "Full")]
+    public void The_tool_of_a_release_runs_from_the_package_for_this_runtime()
+    {
+        string folder = feed.PathOf("precompiled");
+        string runtime = ReleaseArchiveTests.Runtime;
+        string[] pack = ["dotnet", "pack", "src/Quorate.Cli", "-c", "Release", "-o", folder];
+        PackageFeed.RunInCheckout(pack, ("ToolRuntimes", runtime)).AssertSuccess();
+
+        string[] dnx = ["dotnet", "dnx", "Quorate.Cli", "--yes", "--source", folder, "--", "version"];
+        string printed = feed.Run(folder, ["env", $"NUGET_PACKAGES={folder}/restored", .. dnx]);
+
+        Assert.Contains($"quorate {feed.VersionOf("Quorate.Cli")}", printed);
+        Assert.True(Directory.Exists($"{folder}/restored/quorate.cli.{runtime}"));
+        Assert.Single(Directory.GetFiles(folder, "Quorate.Cli.any.*.nupkg"));
+    }
+
     internal static void AddNuGetOrg(string folder) =>
         File.WriteAllText(
             Path.Join(folder, "nuget.config"),

@@ -101,6 +101,15 @@ public class PackageTests(PackageFeed feed)
         Assert.Contains("copyToOutput=\"true\"", File.ReadAllText(folder.PathOf("Quorate.Hosting.Aspire.nuspec")));
     }
 
+    [Theory, InlineData("Quorate.Cli"), InlineData("Quorate.Hosting.Aspire")]
+    public void The_packaged_command_accepts_a_later_runtime(string id)
+    {
+        using var package = ZipFile.OpenRead(feed.FileOf(id));
+        using var settings = new StreamReader(package.Entries.Single(static e => e.Name == "Quorate.Cli.runtimeconfig.json").Open());
+
+        Assert.Contains("\"rollForward\": \"Major\"", settings.ReadToEnd());
+    }
+
     [Fact]
     public void The_DistributedLock_package_depends_on_the_client()
     {

@@ -12,6 +12,7 @@ public class ReleaseArchiveTests(PackageFeed feed)
         mkdir app && tar -xzf quorate-*.tar.gz --strip-components=1 -C app
         ln -s app/quorate quorate
         test -f app/deploy/systemd/quorate.service
+        test -z "$(find app -maxdepth 1 -name '*.xml')"
         """;
 
     private const string Use = """
@@ -25,12 +26,25 @@ public class ReleaseArchiveTests(PackageFeed feed)
         env -i ./quorate map get colors sky --servers "$servers;operationTimeout=5min"
         """;
 
+    internal static string Runtime => RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "linux-arm64" : "linux-x64";
+
+    [NeedsFact(Needs.Gcc), Trait("Tier", "Full")]
+    public void The_executable_of_the_native_archive_runs_without_any_other_file()
+    {
+        string folder = feed.PathOf("native-release");
+        PackageFeed.RunInCheckout([Checkout.PathOf("deploy/build-release"), "--output", folder, Runtime + "-native"]).AssertSuccess();
+
+        feed.Run(folder, "bash", "-c", Install + "\nrm quorate; mv app/quorate .; rm -r app");
+
+        Assert.Contains("azure", feed.Run(folder, PackageFeed.AtNormalPriority("bash", "-c", Use)), StringComparison.Ordinal);
+        Assert.EndsWith(" (native)\n", feed.Run(folder, Path.Join(folder, "quorate"), "--version"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void The_archive_runs_without_dotnet()
     {
         string folder = feed.PathOf("release");
-        string runtime = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "linux-arm64" : "linux-x64";
-        string[] build = [Checkout.PathOf("deploy/build-release"), "--output", folder, runtime];
+        string[] build = [Checkout.PathOf("deploy/build-release"), "--output", folder, Runtime];
 
         // ./test has built the libraries, and has compiled them ahead of time for ./quorate. Only --full repeats both.
         string repeat = Amounts.Full ? "true" : "false";

@@ -130,10 +130,11 @@ build_native() {
         say "the native command needs Linux on x64 with clang or gcc, so the tests use the ordinary one and take longer" >&6
         return
     fi
+    # Unlike that of a release, this executable is not unpacked and relocated at each start, which halves the CPU time of a short command.
     # With its default settings, the native compiler spends a fifth of its time collecting garbage. The size is hexadecimal.
     DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=10000000 \
         dotnet publish src/Quorate.Cli -c Release -v quiet -nologo -maxCpuCount:1 -o "${native_command%/*}" \
-        -p:AheadFor=linux-x64 -p:Native=true -p:NativeDebugSymbols=false -p:RunAnalyzers=false 8>&-
+        -p:AheadFor=linux-x64 -p:Native=true -p:PositionIndependentExecutable=false -p:IlcDehydrate=false -p:RunAnalyzers=false 8>&-
 }
 
 has_wine() { [ "$(uname -m)" = x86_64 ] && command -v wine >/dev/null; }

@@ -12,8 +12,12 @@ internal sealed class DemoClients(string servers, CancellationToken stopping) : 
     public static Task PauseAsync(double seconds, CancellationToken cancelled) =>
         Task.Delay(TimeSpan.FromSeconds(seconds * (0.5 + Random.Shared.NextDouble())), cancelled);
 
-    public QuorateClient Connect(string name) =>
-        Own(QuorateClient.Create(new QuorateClientOptions { ConnectionString = servers, ClientName = name }));
+    public QuorateClient Connect(string name)
+    {
+        var options = new QuorateClientOptions { ConnectionString = servers, ClientName = name };
+        options.Json.TypeInfoResolver = DemoJson.Default;
+        return Own(QuorateClient.Create(options));
+    }
 
     public ZnodeSession ConnectZooKeeper() => Own(new ZnodeSession(new QuorateClientOptions { ConnectionString = servers }, []));
 

@@ -31,7 +31,7 @@ internal static class HelpCommands
 
     public static int ShowVersion()
     {
-        Console.WriteLine("quorate " + QuorateVersion.Text);
+        Console.WriteLine("quorate " + QuorateVersion.Text + (NativeBuild.IsRunning ? " (native)" : ""));
         return 0;
     }
 }

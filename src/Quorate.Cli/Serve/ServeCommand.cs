@@ -99,7 +99,10 @@ internal static class ServeCommand
         return command;
     }
 
-    private static string HelpOf(Setting setting) => char.ToUpperInvariant(setting.About[0]) + setting.About[1..];
+    private static string HelpOf(Setting setting) =>
+        NativeBuild.IsRunning && setting.Name is "record" or "recordSize" or "recordKey"
+            ? $"The flight recorder needs {NativeBuild.Alternatives}"
+            : char.ToUpperInvariant(setting.About[0]) + setting.About[1..];
 
     /// <summary>Returns the option of a setting, such as --record-size for recordSize.</summary>
     private static string FlagOf(string setting) =>

@@ -2,6 +2,7 @@ using System.Globalization;
 using Quorate.Http;
 using Quorate.Runtime;
 using Quorate.Runtime.Bootstrap;
+using Quorate.Runtime.Recorder.Capture;
 using Quorate.Runtime.Registers;
 using Quorate.Runtime.Signatures;
 using Quorate.Storage;
@@ -200,6 +201,8 @@ public sealed partial class QuorateOptions
                 Record,
                 $"empty when totem={Totem}: the flight recorder supports only members with a client port"
             );
+        if (Record.Length > 0 && !Recording.IsSupported)
+            return "record: " + Recording.Unsupported;
         if (RecordSize < 64 * 1024 * 1024)
             return InvalidValue("recordSize", RecordSize, "at least 67108864 bytes");
         if (CheckMemory() is { } budget)

@@ -336,6 +336,8 @@ public sealed partial class QuorateMember : IRunnable
     {
         if (Options.Record.Length == 0)
             return null;
+        if (!Recording.IsSupported)
+            throw new RecordException("record: " + Recording.Unsupported);
         if (CustomKinds.Count > 0)
             throw new RecordException("record: a member with custom primitives cannot be recorded: remove the setting or the primitives");
         try

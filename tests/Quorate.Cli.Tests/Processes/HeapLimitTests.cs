@@ -27,7 +27,7 @@ public sealed class HeapLimitTests
             }
         )
         {
-            var (code, output, error) = bash.Run("DOTNET_GCHeapHardLimit=0x3000000 quorate " + command);
+            var (code, output, error) = bash.Run("DOTNET_GCHeapHardLimit=3000000 quorate " + command);
             Assert.True(code == 1, $"{command}: {code}\n{output}{error}");
             Assert.StartsWith(
                 "quorate: the data does not fit into this process's heap limit of 48 MiB. Give the process more memory",
@@ -52,7 +52,7 @@ public sealed class HeapLimitTests
 
         foreach (string command in new[] { "export some --map m", "load all --map copy", "map watch m >/dev/null" })
         {
-            var (code, _, error) = bash.Run("DOTNET_GCHeapHardLimit=0x1000000 quorate " + command);
+            var (code, _, error) = bash.Run("DOTNET_GCHeapHardLimit=1000000 quorate " + command);
             Assert.True(code == 1, $"{command}: {code}\n{error}");
             Assert.Contains("heap limit of 16 MiB", error);
             Assert.DoesNotContain("   at ", error);

@@ -22,12 +22,12 @@ public sealed class ImageTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    [NeedsFact(Needs.Buildah), Trait("Tier", "Full")]
-    public void The_image_is_built_and_serves_as_its_user()
+    [NeedsTheory(Needs.Buildah | Needs.Gcc), InlineData("false"), InlineData("true"), Trait("Tier", "Full")]
+    public void The_image_is_built_and_serves_as_its_user(string native)
     {
         string app = Path.GetDirectoryName(TestedCommand.Path)!;
         string dotnet = Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory());
-        string[] script = ["bash", Path.Join(s_scripts, "build-and-run.sh"), Checkout.Root, app, dotnet, UseImage];
+        string[] script = ["bash", Path.Join(s_scripts, "build-and-run.sh"), Checkout.Root, app, dotnet, UseImage, native];
 
         string printed = Run(["unshare", "--net", "--mount", "--pid", "--mount-proc", "--kill-child", .. script]);
 
@@ -44,6 +44,26 @@ public sealed class ImageTests : IDisposable
         string archive = Run("env", $"PATH={s_scripts}:/usr/bin:/bin", $"BUILT_COMMAND={built}", "deploy/build-release", "linux-x64");
 
         Assert.True(File.Exists(archive.Trim()), archive);
+    }
+
+    [Theory]
+    [InlineData("linux-x64-native", "install clang")]
+    [InlineData("linux-arm64-native", "install clang")]
+    [InlineData("win-x64-native", "is not supported")]
+    public void A_native_archive_that_cannot_be_built_is_refused_before_any_build(string runtime, string message)
+    {
+        Run("bash", "-c", "ln -s $(command -v bash dirname uname) .");
+
+        var (code, _, error) = ChildProcess.Run([
+            "env",
+            $"PATH={_directory.Path}",
+            Checkout.PathOf("deploy/build-release"),
+            "linux-x64",
+            runtime,
+        ]);
+
+        Assert.Equal(2, code);
+        Assert.Contains(message, error);
     }
 
     [Fact]

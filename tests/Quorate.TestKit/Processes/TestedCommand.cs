@@ -28,6 +28,9 @@ public static class TestedCommand
     /// <remarks>The native build has no flight recorder, and no <c>replay</c>, <c>sim</c>, <c>explore</c>, <c>bench</c>, <c>chaos</c> or <c>learn</c>.</remarks>
     public static string Path => Native ?? Managed;
 
+    /// <summary>Gets whether <see cref="Path"/> is the native build.</summary>
+    public static bool IsNative => Native is not null;
+
     /// <summary>
     /// Gets the path of the executable for the .NET runtime: TESTED_COMMAND if it is set, otherwise the copy beside the tests if their
     /// project references the command, otherwise the newest build in this checkout. Tests with planted bugs ignore both variables.

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Quorate.Transport.Sockets;
 
@@ -25,6 +26,10 @@ internal sealed class RecordingOptions
 /// </summary>
 internal sealed class Recording : NetworkTap, IDisposable
 {
+    public const string Unsupported =
+        "a Native AOT build has no flight recorder; remove the setting, or use a build that runs on .NET, "
+        + "such as the archive or image without \"-native\"";
+
     /// <summary>Bytes that a buffer holds before it is handed to the thread.</summary>
     private const int PieceBytes = 256 * 1024;
 
@@ -72,6 +77,9 @@ internal sealed class Recording : NetworkTap, IDisposable
         _externals = new ImageExternals();
         _image = new ImageWriter(_externals, static c => SocketNetwork.TryState(c, out _));
     }
+
+    /// <summary>Gets whether the runtime can generate the code for state images. Native AOT removes what this check guards.</summary>
+    public static bool IsSupported => RuntimeFeature.IsDynamicCodeSupported;
 
     public long Written => _ring.Written;
 

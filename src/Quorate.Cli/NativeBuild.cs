@@ -1,0 +1,57 @@
+using System.CommandLine;
+using System.Runtime.InteropServices;
+using Quorate.Commands;
+
+namespace Quorate.Cli;
+
+/// <summary>Contains what differs when the command is compiled to one file with Native AOT (docs/run/deployment.md).</summary>
+internal static class NativeBuild
+{
+#if NATIVE
+    public static bool IsRunning => true;
+#else
+    public static bool IsRunning => false;
+#endif
+
+    public const string Alternatives = "the archive or image without \"-native\", or the .NET tool Quorate.Cli";
+
+    /// <summary>Creates a command that accepts any arguments, and fails with a message that says where to get the real one.</summary>
+    public static Command Missing(string name)
+    {
+        var command = new Command(name, $"Needs {Alternatives}. The native build does not include this command.")
+        {
+            new Argument<string[]>("ARGUMENTS") { Arity = ArgumentArity.ZeroOrMore, Hidden = true },
+        };
+        command.SetAction(_ => Program.Fail($"the native build does not include `quorate {name}`; use {Alternatives}"));
+        return command;
+    }
+
+    /// <summary>Fails if the native runtime cannot work as the user expects in this environment.</summary>
+    public static void CheckEnvironment()
+    {
+        RequireOpenSsl();
+        foreach (var (name, value) in Serve.ServeCommand.Environment())
+            CheckHeapLimit(name, value);
+    }
+
+    /// <summary>Refuses the spellings of a heap limit that .NET accepts, but that the native runtime silently ignores.</summary>
+    private static void CheckHeapLimit(string name, string value)
+    {
+        string wantedName = name.Replace("COMPlus_", "DOTNET_", StringComparison.Ordinal);
+        if (!wantedName.StartsWith("DOTNET_GCHeapHardLimit", StringComparison.Ordinal) || value.Length == 0)
+            return;
+        string wantedValue = value.Replace("0x", "", StringComparison.OrdinalIgnoreCase).Trim();
+        if (name != wantedName || value != wantedValue)
+            throw new CommandException(
+                $"the native build cannot read {name}={value}; replace it with {wantedName}={wantedValue}, which is also hexadecimal"
+            );
+    }
+
+    /// <summary>Fails if OpenSSL is missing. The runtime would otherwise abort the process when it first needs the library.</summary>
+    private static void RequireOpenSsl()
+    {
+        string?[] versions = [Environment.GetEnvironmentVariable("DOTNET_OPENSSL_VERSION_OVERRIDE"), "3", "1.1"];
+        if (!versions.Any(static version => version is not null && NativeLibrary.TryLoad("libssl.so." + version, out _)))
+            throw new CommandException("cannot load libssl.so.3; install libssl3 (Debian, Ubuntu) or openssl-libs (Red Hat)", 1);
+    }
+}
