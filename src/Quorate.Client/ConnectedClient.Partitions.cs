@@ -158,6 +158,7 @@ internal sealed partial class ConnectedClient
         {
             Servers = servers,
             FindServers = _options.FindServers,
+            Own = _options.OwnClusterServing is { } serving ? new(servers[0], serving, Messaging.HasSubscriptions) : null,
             WatchesAddresses = root is null,
             Root = root,
             Partition = partition,

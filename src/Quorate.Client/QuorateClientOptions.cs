@@ -130,6 +130,9 @@ public sealed class QuorateClientOptions
     /// <summary>Gets or sets the source of the addresses that an embedded instance has discovered.</summary>
     internal Func<string[]>? FindServers { get; set; }
 
+    /// <summary>Gets or sets the <c>OwnMember.ClusterServing</c> of the member at the first address, if it is embedded.</summary>
+    internal Func<int, ulong>? OwnClusterServing { get; set; }
+
     /// <summary>Gets or sets the test of whether an operator has retired a cluster at the embedded instance.</summary>
     internal Predicate<ulong>? IsRetired { get; set; }
 

@@ -149,6 +149,9 @@ internal sealed class PartitionSession
 
     public bool HasEnded => _hasEnded;
 
+    /// <summary>Gets whether a member serves the session. A move to the own member is no outage.</summary>
+    private bool HasMember => Core.IsServed || Core.IsMoving;
+
     /// <summary>Gets the monotonic time, in microseconds, by which <see cref="Process"/> must be called.</summary>
     public long NextWake => Math.Min(Core.NextWake, _leaving.TryPeek(out var first) ? first.Until : Instant.Never);
 
@@ -206,7 +209,7 @@ internal sealed class PartitionSession
         if (!Renew())
             Core.LoseSession("the session timeout elapsed");
         _wasOutputFull = Core.IsOutputFull;
-        Volatile.Write(ref _unservedSince, Core.IsServed ? Instant.Never : Math.Min(_unservedSince, now.Micros));
+        Volatile.Write(ref _unservedSince, HasMember ? Instant.Never : Math.Min(_unservedSince, now.Micros));
         NotifyLeft(now.Micros);
         _calls.Sweep(now.Micros);
         _log.ReportDescriptors();
@@ -271,7 +274,7 @@ internal sealed class PartitionSession
 
     private void NotifyLeft(long now)
     {
-        while (_leaving.TryPeek(out var first) && (first.Until <= now || first.Left.Task.IsCompleted || !Core.IsServed))
+        while (_leaving.TryPeek(out var first) && (first.Until <= now || first.Left.Task.IsCompleted || !HasMember))
         {
             first.Left.TrySetResult();
             _leaving.Dequeue();

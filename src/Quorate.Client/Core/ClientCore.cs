@@ -61,6 +61,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     public Connection? Connection => _channel.Connection;
     public bool IsServed => _channel.IsServed;
+    public bool IsMoving => _dialer.IsMoving;
     public bool IsOutputFull => IsServed && !_channel.HasCapacity;
     public bool IsClosed => _channel.IsClosed;
 
@@ -103,6 +104,8 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     public long Poll(Instant now)
     {
         BeginTurn(now);
+        if (_session.ShouldMoveToOwnMember() && !IsTransferring && !Queries.HasUnrepeatable)
+            _session.MoveToOwnMember();
         if (_session.HasRedundantConnection && !Queries.CarriesMessages)
             _session.MoveToChannel();
         _session.Poll(this);

@@ -9,6 +9,9 @@ internal sealed class ClientSettings
     /// <summary>Gets the source of the addresses that an embedded instance has discovered, or null.</summary>
     public Func<string[]>? FindServers { get; init; }
 
+    /// <summary>Gets the embedded member that the client prefers, or null.</summary>
+    public OwnMember? Own { get; init; }
+
     /// <summary>Gets whether the client asks its member to report each change of the members' addresses.</summary>
     public bool WatchesAddresses { get; init; }
 

@@ -11,18 +11,27 @@ internal sealed class MemberDialer
     private Prng _prng;
     private bool _redials;
 
+    /// <summary>The working member that the session has left for its own one, until it is served again or has tried to go back.</summary>
+    private string? _left;
+
     public MemberDialer(INetwork network, ClientSettings settings)
     {
         _network = network;
         _root = settings.Root;
         _findServers = settings.FindServers;
         _identity = settings.Identity;
+        Own = settings.Own is { } own ? new(own, settings) : null;
         _prng = new Prng(settings.Seed);
         Servers = new ServerList(settings.Servers, (int)_prng.Below(settings.Servers.Count)) { RankSeed = settings.Seed };
         _replicas = new ReplicaRoute((_root ?? Servers).RankSeed);
     }
 
     public ServerList Servers { get; }
+
+    public OwnMemberRoute? Own { get; }
+
+    /// <summary>Gets whether the session is on its way from a working member to its own one.</summary>
+    public bool IsMoving => _left is not null;
 
     /// <summary>Gets the network if the sessions of this client share their connections, or null.</summary>
     public SharedConnections? Shared => _network as SharedConnections;
@@ -76,16 +85,38 @@ internal sealed class MemberDialer
     {
         if (Server.Length == 0 && Shared is not null && _root is not null)
             Servers.ContinueAt(_root.Current);
-        Servers.Current = (_redials ? null : _replicas.Next(Servers.Count)) ?? Servers.Next();
+        Servers.Current = NextServer();
         _redials = IsPausing = false;
         return Shared is not { } shared
             ? _network.Connect(Server, owner)
             : shared.Connect(Server, owner, dialsAgain: Failures / Servers.Count % 2 == 1 && !_identity.IsReported(Server));
     }
 
+    private string NextServer()
+    {
+        if (!_redials && Own?.TryDial() == true)
+        {
+            Servers.ContinueAt(Own.Address);
+            return Servers.Next();
+        }
+        string? left = _left;
+        _left = null;
+        return left ?? (_redials ? null : _replicas.Next(Servers.Count)) ?? Servers.Next();
+    }
+
+    /// <summary>Makes the next attempt go to the own member at once. If it fails, the one after it returns to the current member.</summary>
+    public void BeginMove(long now)
+    {
+        _left = Server;
+        RetryImmediately(now);
+    }
+
+    public void EndMove() => _left = null;
+
     /// <summary>Schedules the next attempt after a connection has ended, on purpose or by a failure.</summary>
     public void ScheduleRetry(long now, bool failed)
     {
+        Own?.OnDisconnected(now);
         Failures = failed ? Failures + 1 : 0;
         int round = _replicas is { IsReachable: true, Count: > 0 } ? _replicas.Count + 1 : Servers.Count;
         long pause =

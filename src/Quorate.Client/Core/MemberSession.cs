@@ -71,7 +71,7 @@ internal sealed class MemberSession(
             Math.Min(
                 _closeDeadline,
                 channel.Phase == SessionPhase.Disconnected ? dialer.DialAt
-                    : channel.IsServed ? _pingAt
+                    : channel.IsServed ? Math.Min(_pingAt, dialer.Own?.CheckAt ?? Instant.Never)
                     : Instant.Never
             )
         );
@@ -250,7 +250,10 @@ internal sealed class MemberSession(
                 return r.Ok;
             if (!IsRoot)
                 dialer.OnRefused(replicas);
-            OnHandshakeRefused(result, reason);
+            if (dialer.IsMoving)
+                Disconnect(reason); // the member that the session has left may still accept it
+            else
+                OnHandshakeRefused(result, reason);
             return true;
         }
         var welcome = new WelcomeFields(ref r);
@@ -329,6 +332,16 @@ internal sealed class MemberSession(
         dialer.Redial(channel.Now);
     }
 
+    /// <summary>Gets whether the session should move to its own member, and has the time to come back if that does not respond.</summary>
+    public bool ShouldMoveToOwnMember() =>
+        channel.IsServed && dialer.Own?.Check(dialer.Server, channel.Now) == true && LostAt - channel.Now > 3 * ResponseTimeout;
+
+    public void MoveToOwnMember()
+    {
+        Disconnect("the session moves to the member in this process", isPlanned: true);
+        dialer.BeginMove(channel.Now);
+    }
+
     public void PingIfDue()
     {
         if (_pingAt <= channel.Now)
@@ -384,6 +397,7 @@ internal sealed class MemberSession(
         _isPingPending = false;
         _pingAt = NextPing;
         LastError = LoginError = "";
+        dialer.EndMove();
         if (!commands.Reconcile(answers, lastApplied, sessionContinues: true))
             return false;
         long millis = _timeoutMicros / Instant.MicrosPerMilli;

@@ -14,6 +14,9 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
     /// <summary>Gets whether the current connection was used for messages. A reconnect could then lose some of them.</summary>
     public bool CarriesMessages { get; private set; }
 
+    /// <summary>Gets whether a reconnect would fail a query.</summary>
+    public bool HasUnrepeatable => _inOrder.Any(static query => query.IsUnrepeatable && query.IsSent);
+
     /// <summary>Gets when <see cref="TakeProbe"/> must be called next.</summary>
     public long ProbeAt { get; private set; } = Instant.Never;
 

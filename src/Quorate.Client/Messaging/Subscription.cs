@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Quorate.Client.Core;
 using Quorate.Wire;
@@ -10,7 +11,7 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class Subscription(ConnectedClient client, string topic, TopicRole role, int max) : IDisposable
 {
-    private readonly ulong _number = client.Messaging.NextNumber();
+    private readonly ulong _number = client.Messaging.Subscribe(topic);
     private MessageCall? _call;
     private Task<byte[]>? _next;
 
@@ -32,6 +33,7 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
 
     public void Dispose()
     {
+        client.Messaging.Unsubscribe(_number);
         _call?.Cancel(new CancellationToken(true));
         client.Root.TryPost(at => at.Core.Queries.Submit(new UnsubscribeQuery(topic, _number) { IsLinearizable = false }));
     }
@@ -78,6 +80,7 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
 /// <summary>Holds a client's message windows and subscription numbers.</summary>
 internal sealed class Messaging
 {
+    private readonly ConcurrentDictionary<ulong, bool> _subscriptions = new();
     private long _number;
 
     /// <summary>Gets the window for published messages and replies, which the member acknowledges promptly.</summary>
@@ -95,5 +98,17 @@ internal sealed class Messaging
     /// <summary>Gets the window for requests, which stay open until their replies arrive.</summary>
     public MessageWindow Requests { get; } = new(MessageLimits.OpenBytes, MessageLimits.OpenQueries);
 
-    public ulong NextNumber() => (ulong)Interlocked.Increment(ref _number);
+    /// <inheritdoc cref="OwnMember.HasSubscriptions"/>
+    public bool HasSubscriptions() => !_subscriptions.IsEmpty;
+
+    /// <summary>Returns the number of a new subscription. That of the jobs' clock may miss a request, so it is not counted.</summary>
+    public ulong Subscribe(string topic)
+    {
+        ulong number = (ulong)Interlocked.Increment(ref _number);
+        if (!topic.StartsWith("jobs", StringComparison.Ordinal) || !topic.Contains(":clock:", StringComparison.Ordinal))
+            _subscriptions[number] = true;
+        return number;
+    }
+
+    public void Unsubscribe(ulong number) => _subscriptions.TryRemove(number, out _);
 }

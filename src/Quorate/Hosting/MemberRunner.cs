@@ -167,6 +167,10 @@ internal sealed class MemberRunner : IAsyncDisposable
 
     public double UptimeSeconds => Math.Round((BootClock.Micros() - _began) / 1e6, 1);
 
+    /// <inheritdoc cref="ServedPartitions.ClusterServing"/>
+    public ulong ClusterServing(int partition) =>
+        IsServing && !Stop.Begun.IsCompleted && _turn?.Partitions is { } served ? served.ClusterServing(partition) : 0;
+
     public static MemberRunner Of(IServed member) =>
         member is IRunnable run
             ? run.Runner

@@ -40,6 +40,9 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
     /// <summary>Sets the pace of other threads. It is null if the member has no real disk.</summary>
     public WorkPacer? Pacer { get; init; }
 
+    /// <summary>Gets the report for the application's client. It is null if the member has no client port.</summary>
+    public ServedPartitions? Partitions { get; init; }
+
 #if MUTANTS
     /// <summary>Whether the member behaves as a Byzantine one.</summary>
     public bool IsByzantine { get; set; }
@@ -139,6 +142,7 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         if (now.Micros < _nextMetrics && !hasChanged)
             return;
         _nextMetrics = now.Micros + MetricsIntervalMicros;
+        Partitions?.Update(now);
         var watch = EventLoop!.Watch;
         var collected = source.Collect(now);
         Volatile.Write(

@@ -23,6 +23,7 @@ internal sealed class OwnClient(IServiceProvider services) : IPostConfigureOptio
             bool isSecure = ConnectionString.Apply(options).Tls is not (null or TlsFileOptions { IsClientKey: true });
             options.ConnectionString = string.Join(',', AddressesOf(member, isSecure)) + given;
             options.FindServers = () => FindMembers(member, isSecure);
+            options.OwnClusterServing = MemberRunner.Of(member).ClusterServing;
             options.IsRetired = cluster => MemberRunner.Of(member).Instance?.Clusters.IsRetired(cluster) == true;
             if (string.IsNullOrEmpty(options.ClusterName))
                 options.ClusterName = member.Options.ClusterName;

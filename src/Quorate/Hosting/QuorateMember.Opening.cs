@@ -118,6 +118,7 @@ public sealed partial class QuorateMember : IRunnable
         var turn = new MemberTurn(member, _clock, new MemberMetricsSource(member, _frontends!, _tree!, _recording), Describe)
         {
             Pacer = new WorkPacer(member, _frontends!, disk, _signatures),
+            Partitions = new ServedPartitions(member),
             Recording = _recording,
         };
 #if MUTANTS

@@ -13,6 +13,9 @@ internal sealed class CoreHarness : IEventLog
     public ClusterIdentity Identity { get; } = new();
 
     public CoreHarness(params string[] servers)
+        : this(own: null, servers) { }
+
+    public CoreHarness(OwnMember? own, string[] servers)
     {
         string[] all = servers.Length > 0 ? servers : ["a:1", "b:2", "c:3"];
         Core = new ClientCore(
@@ -20,6 +23,7 @@ internal sealed class CoreHarness : IEventLog
             new ClientSettings
             {
                 Servers = all,
+                Own = own,
                 Name = "me",
                 SessionTimeoutMillis = 9_000,
                 Seed = 1,

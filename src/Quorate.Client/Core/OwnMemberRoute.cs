@@ -1,0 +1,66 @@
+namespace Quorate.Client.Core;
+
+/// <summary>The member that runs in the client's process.</summary>
+/// <param name="Address">Its address, which is one of <see cref="ClientSettings.Servers"/>.</param>
+/// <param name="ClusterServing">Returns its cluster's id if it serves a partition, is up to date and will stay, or else 0.</param>
+/// <param name="HasSubscriptions">Returns whether the client receives messages, which a reconnect of the root's session could lose.</param>
+internal sealed record OwnMember(string Address, Func<int, ulong> ClusterServing, Func<bool> HasSubscriptions);
+
+/// <summary>Decides when a session connects to the member in its own process (joining.md §10).</summary>
+internal sealed class OwnMemberRoute(OwnMember own, ClientSettings settings)
+{
+    private const long CheckMicros = 500_000;
+
+    // The consecutive checks that the member must pass. Their number doubles with each attempt that does not last.
+    private const int MinChecks = 3;
+    private const int MaxChecks = 96;
+    private const long LastingMicros = 60_000_000;
+
+    private int _required = MinChecks;
+    private int _passed;
+    private long _usedSince = Instant.Never;
+    private bool _wasDialed;
+
+    public string Address => own.Address;
+
+    /// <summary>Gets when <see cref="Check"/> is due, provided that a member serves the session.</summary>
+    public long CheckAt { get; private set; }
+
+    private bool Serves => own.ClusterServing(settings.Partition) is not 0 and var cluster && !settings.Identity.IsOther(cluster);
+
+    /// <summary>Returns whether a session that <paramref name="server"/> serves should move to the own member now.</summary>
+    public bool Check(string server, long now)
+    {
+        if (now < CheckAt)
+            return false;
+        if (server == Address)
+        {
+            (_wasDialed, _usedSince, _passed, CheckAt) = (true, now, 0, Instant.Never);
+            return false;
+        }
+        CheckAt = now + CheckMicros;
+        _passed = Serves ? Math.Min(_passed + 1, _required) : 0;
+        return _passed == _required && !(settings.Partition == 0 && own.HasSubscriptions());
+    }
+
+    /// <summary>Records the end of a connection or of an attempt.</summary>
+    public void OnDisconnected(long now)
+    {
+        if (_usedSince <= now - LastingMicros)
+            _required = MinChecks;
+        if (CheckAt == Instant.Never)
+            CheckAt = now;
+        _usedSince = Instant.Never;
+    }
+
+    /// <summary>Returns whether the next attempt goes to the own member, and counts it. Only the first one needs no checks.</summary>
+    public bool TryDial()
+    {
+        if ((_wasDialed && _passed < _required) || !Serves)
+            return false;
+        if (_wasDialed)
+            _required = Math.Min(2 * _required, MaxChecks);
+        (_wasDialed, _passed) = (true, 0);
+        return true;
+    }
+}
