@@ -35,6 +35,8 @@ internal sealed partial class ConnectedClient : QuorateClient
 
     public ReservationGate Reservations { get; } = new();
 
+    public RunningUpdates Updates { get; } = new();
+
     public LocalTurns Turns { get; init; } = new(TimeProvider.System);
 
     /// <summary>Gets the marks that caches check. It is <see langword="null"/> until the first cache, so other clients pay nothing.</summary>

@@ -119,6 +119,9 @@ internal abstract class Command(PrimitiveKind kind, byte[] name, byte operation)
     /// <summary>Gets whether no caller would repeat this command, so that it stays queued while the members refuse the login.</summary>
     internal virtual bool OutlastsRefusedLogin => false;
 
+    /// <summary>Gets whether the command ends with No, instead of being sent again, after it has waited for a row at the member.</summary>
+    internal virtual bool EndsAfterWait => false;
+
     /// <summary>Gets or sets the size of the command's frame when it was last sent.</summary>
     internal int FrameBytes { get; set; }
 

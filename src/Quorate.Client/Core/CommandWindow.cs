@@ -126,7 +126,10 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     {
         if (Take(number) is not { IsWanted: true } command)
             return;
-        if (code == AnswerCode.Busy || (code == AnswerCode.Locked && reason.Length == 0))
+        bool hasWaited = code == AnswerCode.Locked && reason.Length == 0;
+        if (hasWaited && command.EndsAfterWait)
+            Refuse(command, AnswerCode.No, "");
+        else if (hasWaited || code == AnswerCode.Busy)
             Renumber(command);
         else
             Refuse(command, code, reason);

@@ -132,32 +132,6 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         CancellationToken cancellationToken = default
     ) => UpdateAsync(key, change, TimesToLive.None, cancellationToken);
 
-    private async Task<Entry<TKey, TValue>> UpdateAsync(
-        TKey key,
-        Func<Entry<TKey, TValue>?, TValue> change,
-        long ttl,
-        CancellationToken cancellationToken
-    )
-    {
-        ArgumentNullException.ThrowIfNull(change);
-        client.Interceptor?.NoteCaller();
-        int generation = client.Generation;
-        var entry = await GetAsync(key, cancellationToken).ConfigureAwait(false);
-        while (true)
-        {
-            var value = change(entry);
-            if (client.Interceptor?.Conflicts(rows.OperationName("update"), Name) == true)
-                continue;
-            var condition = entry is null ? DataCondition.IsAbsent : DataCondition.HasVersion;
-            var call = Begin(key, value, condition, entry?.Version ?? 0, ttl);
-            call.Generation = generation;
-            if (await rows.ChangeAsync(call, "update", cancellationToken).ConfigureAwait(false))
-                return new(key, value, EndWrite(call));
-            entry = ReadCurrentEntry(call, key); // the rejection contains the current entry
-            call.Recycle();
-        }
-    }
-
     public override Task<bool> ExpireAfterAsync(TKey key, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
         SetTtlAsync(key, TimesToLive.Millis(timeToLive), version: null, cancellationToken);
 
@@ -333,7 +307,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     private long EndWrite(DataCall call)
     {
         long version = call.Version;
-        if (call.EndWithNumber() != 0)
+        bool isListed = call is { Ticket: not null, Bytes.Length: > 0 }; // a transaction lists the parts that keep a time to live
+        if (call.EndWithNumber() != 0 || isListed)
             TimesToLive.OnKept(rows);
         return version;
     }

@@ -66,6 +66,15 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem, IO
     /// <summary>Gets or sets the views that a transaction's command works on, or null for any other call.</summary>
     public IReadOnlyList<DataRows>? Parts { get; set; }
 
+    /// <summary>
+    /// Gets or sets the ticket of a change that respects reservations, which is 0 if it has reserved nothing. Such a change is sent as
+    /// a transaction of one part. For any other call, this is null.
+    /// </summary>
+    public long? Ticket { get; set; }
+
+    /// <inheritdoc cref="Command.EndsAfterWait"/>
+    public bool EndsAfterWait { get; set; }
+
     /// <summary>Gets the <see cref="Call.KeySlot"/>. It begins as that of the view.</summary>
     public int KeySlot { get; private set; }
 
@@ -80,6 +89,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem, IO
         _rows = rows;
         Parts = null;
         _changed = null;
+        Ticket = null;
+        EndsAfterWait = false;
         Generation = rows.Generation;
         Timeout = rows.Timeout;
         KeySlot = rows.KeySlot;
@@ -153,6 +164,20 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem, IO
         long number = new ByteReader(Bytes.Written).Int64();
         Recycle();
         return number;
+    }
+
+    /// <summary>Recycles a change that had no effect, and returns whether a reservation has blocked it.</summary>
+    public bool EndRefused()
+    {
+        bool isBusy = Ticket is not null && CodeOfPart(new ByteReader(Bytes.Written)) == AnswerCode.Busy;
+        Recycle();
+        return isBusy;
+    }
+
+    private static AnswerCode CodeOfPart(ByteReader refusal)
+    {
+        refusal.Int32(); // the index of the part
+        return (AnswerCode)refusal.Byte();
     }
 
     /// <summary>Recycles the call, and returns the version of its write.</summary>
@@ -425,21 +450,53 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem, IO
         /// <summary>A transaction that was prepared must be finished, whatever has become of its fences.</summary>
         protected internal override bool HasFenceEnded => (call.Parts is null || Commits) && call.FindLostView() is not null;
 
+        internal override bool EndsAfterWait => call.EndsAfterWait;
+
         private bool Commits =>
             (TransactionOperation)Operation is TransactionOperation.Run or TransactionOperation.Prepare or TransactionOperation.Decide;
 
         public WriteCommand Prepare(DataRows rows, DataOperation operation)
         {
-            Kind = rows.Kind;
+            Kind = call.Ticket is null ? rows.Kind : PrimitiveKind.Transaction;
             Name = rows.NameBytes;
-            Operation = (byte)operation;
+            Operation = call.Ticket is null ? (byte)operation : (byte)TransactionOperation.Run;
             Number = 0;
             return this;
         }
 
-        internal override void Write(ByteWriter into) => into.Bytes(call.Arguments.Written);
+        internal override void Write(ByteWriter into)
+        {
+            if (call.Ticket is not { } ticket)
+            {
+                into.Bytes(call.Arguments.Written);
+                return;
+            }
+            into.Int32(1);
+            new TransactionPart
+            {
+                Kind = call._rows.Kind,
+                Name = Name,
+                Operation = (byte)DataOperation.Change,
+                Arguments = call.Arguments.Written,
+            }.Write(into);
+            if (ticket != 0)
+                into.Int64(ticket);
+        }
 
-        internal override void OnAnswer(AnswerCode code, ref ByteReader rest) => call.OnResponse(code, ref rest);
+        internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
+        {
+            if (call.Ticket is null || !HasFailed(code, rest) || !IsWanted || HasFenceEnded)
+            {
+                call.OnResponse(code, ref rest);
+                return;
+            }
+            call.Ticket = null; // as a plain change, it has the size limit and the errors of any other write
+            call.Session!.Core.Commands.Submit(Prepare(call._rows, DataOperation.Change));
+        }
+
+        /// <summary>Determines whether a transaction was refused for another reason than a conflict.</summary>
+        private static bool HasFailed(AnswerCode code, ByteReader rest) =>
+            code == AnswerCode.Invalid || (code == AnswerCode.No && CodeOfPart(rest) is not (AnswerCode.No or AnswerCode.Busy));
 
         protected internal override void OnUnavailable(string reason) => call.OnUnavailable(reason);
 

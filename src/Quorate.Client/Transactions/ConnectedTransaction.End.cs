@@ -169,7 +169,9 @@ internal sealed partial class ConnectedTransaction
         var call = share.Begin();
         call.Generation = _generation;
         share.Write(call.Arguments, contention.Ticket);
-        bool isDone = await call.Start((DataOperation)TransactionOperation.Run, "run", cancellationToken).ConfigureAwait(false);
+        var running = call.Start((DataOperation)TransactionOperation.Run, "run", cancellationToken);
+        contention.OnCommitSent();
+        bool isDone = await running.ConfigureAwait(false);
         var code = share.ReadResult(isDone, call.Bytes.Written);
         _version = call.EndWithVersion();
         return code;

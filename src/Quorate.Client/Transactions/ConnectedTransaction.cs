@@ -298,9 +298,12 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     {
         if (TryRead(rows, key, out var known))
             return known;
-        var name = NameOf(rows, key);
+        var name = RowName.Of(rows, key);
         await contention.BeforeReadAsync(name, cancellationToken).ConfigureAwait(false);
-        var (version, value) = TakeCarried(rows, name) ?? await FetchAsync(rows, key, cancellationToken).ConfigureAwait(false);
+        var view = rows;
+        if (await contention.TryReserveHotAsync(rows, key, name, cancellationToken).ConfigureAwait(false))
+            view = rows.WithReads(ReadConsistency.Session); // as good as linearizable, because the reservation was a command of this read
+        var (version, value) = TakeCarried(rows, name) ?? await FetchAsync(view, key, cancellationToken).ConfigureAwait(false);
         lock (_gate)
         {
             var row = RowOf(rows, key);
@@ -384,11 +387,9 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
             _fences.Add((view, row));
     }
 
-    private static RowName NameOf(DataRows rows, byte[] key) => new(rows.Client, rows.Kind, rows.Name, Convert.ToHexString(key));
-
     private TransactedRow RowOf(DataRows rows, byte[] key)
     {
-        var name = NameOf(rows, key);
+        var name = RowName.Of(rows, key);
         if (_byName.TryGetValue(name, out var row))
             return row;
         _byName.Add(name, row = new TransactedRow(key));

@@ -8,7 +8,7 @@ namespace Quorate.Client;
 /// transactions of its own client. After repeated conflicts it reserves the rows that it has used and waits for its turn among all clients,
 /// so that younger transactions cannot invalidate its next run.
 /// </summary>
-internal sealed class Contention(ReservationGate gate, LocalTurns turns)
+internal sealed partial class Contention(ReservationGate gate, LocalTurns turns)
 {
     internal const int MaxPauseMillis = 128;
 
@@ -32,9 +32,13 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     private Task? _reserving;
     private PrepareOrder? _order;
     private int _ticketAttempts;
-    private bool _cannotReserve;
 
     public PrepareOrder Order => _order ??= new PrepareOrder();
+
+    /// <summary>Gets whether this is a call of UpdateAsync. It never only reads, so it passes its turn on even if it fails.</summary>
+    public bool IsUpdate { get; init; }
+
+    public bool CannotReserve { get; private set; }
 
     public int Conflicts { get; private set; }
 
@@ -59,6 +63,9 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
         return JoinQueueAsync(written, cancellationToken);
     }
 
+    /// <summary>Queues for a row that another call of this client is known to use, before anything else is done.</summary>
+    public void JoinOrOpen(RowName row) => _turn = turns.JoinOrOpen([row], LocalTurns.UnknownMicros);
+
     private Task JoinQueueAsync(ReadOnlySpan<RowName> rows, CancellationToken cancellationToken)
     {
         lock (_turnGate)
@@ -79,16 +86,17 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
             if (_turn is not { Task.IsCompleted: true, Carried: { } carried } || carried.Name != row)
                 return null;
             _turn.Carried = null;
-            return carried;
+            return Ticket == 0 ? carried : null; // otherwise other clients have had their turns since
         }
     }
 
     /// <summary>Records that the callback has returned and its commit begins.</summary>
-    public void OnCommitting() => _commitBegan = ClientClock.Micros();
+    public void OnCommitting(long? at = null) => _commitBegan = at ?? ClientClock.Micros();
 
     /// <summary>Records which rows the transaction has committed. Their version is positive if it is known.</summary>
     public void OnCommitted(Dictionary<RowName, TransactedRow> rows, long version, int generation)
     {
+        MarkIfHot(rows);
         if (_turn is not { Row: var name } || rows.GetValueOrDefault(name) is not { WrittenBy: not null } row)
             return;
         _hasWritten = true;
@@ -101,14 +109,16 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     /// </summary>
     public async Task WaitAsync(KeyValuePair<RowName, TransactedRow>[] rows, bool isBusy, CancellationToken cancellationToken)
     {
+        if (_reserving is { IsCompleted: false } abandoned)
+            await Task.WhenAny(abandoned).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (++Conflicts == 1 && TakeTurn(rows, isBusy && _locksRows) is { IsCompleted: false } turn)
         {
             await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
             return;
         }
-        if (isBusy && (Ticket != 0 || _cannotReserve))
+        if (isBusy && (Ticket != 0 || CannotReserve))
             await Task.Delay(Random.Shared.Next(PauseLimit(Conflicts)) + 1, cancellationToken).ConfigureAwait(false);
-        if (_cannotReserve || (Conflicts == 1 && !isBusy))
+        if (CannotReserve || (Conflicts == 1 && !isBusy && Ticket == 0))
             return;
         _rows ??= new();
         _rows.AreWritesExclusive |= isBusy && Ticket != 0;
@@ -117,21 +127,25 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
         _ticketAttempts++;
         foreach (var (name, row) in rows)
             _rows.Add(name, row);
+        await ReserveOrGiveUpAsync(PassGateAsync(_rows, cancellationToken), cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>A transaction that has a ticket must not wait at the gate for a younger one, which waits for its reservations.</summary>
+    private Task PassGateAsync(ReservedRows rows, CancellationToken cancellationToken) =>
+        gate.PassAsync(Ticket == 0 ? rows.Names : [], () => ReserveAsync(rows.ToShares(), cancellationToken), cancellationToken);
+
+    private async Task ReserveOrGiveUpAsync(Task reserving, CancellationToken cancellationToken)
+    {
         try
         {
-            // A transaction that has a ticket must not wait at the gate for a younger one, which waits for its reservations.
-            _reserving = gate.PassAsync(
-                Ticket == 0 ? _rows.Names : [],
-                () => ReserveAsync(_rows.ToShares(), cancellationToken),
-                cancellationToken
-            );
+            _reserving = reserving;
             await _reserving.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is QuorateException or InvalidOperationException)
         {
             // Older members and protocols without a leader refuse reservations. The transaction is correct without them, and its next
             // attempt reports any failure that also affects it.
-            _cannotReserve = true;
+            CannotReserve = true;
             Release();
         }
     }
@@ -139,16 +153,16 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     /// <summary>Lets the next transactions run, however the call has ended.</summary>
     public void End()
     {
+        lock (_turnGate)
+            _hasEnded = true;
         if (_reserving is { IsCompleted: false } canceled)
             CrossPartitionTransactions.Observe(ReleaseAfterAsync(canceled));
         else
             Release();
-        lock (_turnGate)
-        {
-            _hasEnded = true;
-            if (_turn is not null)
-                turns.Leave(_turn, _hasWritten, _committed);
-        }
+        if (_hotRow is { } unwritten && !_hasWritten && !IsUpdate)
+            turns.Hot.Exclude(unwritten);
+        if (_turn is not null)
+            turns.Leave(_turn, _hasWritten || IsUpdate, _committed);
     }
 
     /// <summary>Queues for the rows that the failed attempt has read and written, unless the transaction has had a turn.</summary>
@@ -162,20 +176,32 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
         ];
         long commitMicros = ClientClock.Micros() - _commitBegan;
         lock (_turnGate)
-            return _turn is null && changed.Length > 0 ? (_turn = turns.JoinOrOpen(changed, commitMicros)).Task : null;
+        {
+            // After one slow callback has closed their queue, updates form a new one instead of all reserving the row.
+            bool mayJoin = _turn is null || (IsUpdate && Ticket == 0 && _turn.Queue.Current is null);
+            return mayJoin && changed.Length > 0 ? (_turn = turns.JoinOrOpen(changed, commitMicros)).Task : null;
+        }
     }
 
     /// <summary>Gives up the reservations without waiting. They expire if this fails.</summary>
     private void Release()
     {
-        if (Ticket != 0)
-            foreach (var share in _reserved)
-                CrossPartitionTransactions.Observe(SendAsync(share, TransactionOperation.Release, Ticket, default));
+        SendRelease();
         Ticket = 0;
         _ticketAttempts = 0;
-        _reserved = [];
         _rows?.Clear();
     }
+
+    private void SendRelease()
+    {
+        if (Ticket != 0)
+            foreach (var share in _reserved)
+                SendRelease(share, Ticket);
+        _reserved = [];
+    }
+
+    private static void SendRelease(TransactionShare share, long ticket) =>
+        CrossPartitionTransactions.Observe(SendAsync(share, TransactionOperation.Release, ticket, default));
 
     private async Task ReleaseAfterAsync(Task reserving)
     {
@@ -200,6 +226,8 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
         bool isFirst = false;
         if (Ticket == 0 && _reserved.Count > 0)
             (isFirst, Ticket) = await SendAsync(_reserved[0], TransactionOperation.Reserve, 0, cancellationToken).ConfigureAwait(false);
+        if (!isFirst && Conflicts == 0 && await TryFollowAsync(cancellationToken).ConfigureAwait(false))
+            return;
         await Task.WhenAll(_reserved.Skip(isFirst ? 1 : 0).Select(s => WaitForTurnAsync(s, Ticket, cancellationToken)))
             .ConfigureAwait(false);
     }
@@ -215,10 +243,12 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
         TransactionShare share,
         TransactionOperation operation,
         long ticket,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        bool endsAfterWait = false
     )
     {
         var call = share.Begin();
+        call.EndsAfterWait = endsAfterWait;
         share.WriteParts(call.Arguments);
         call.Arguments.Int64(ticket);
         string verb = operation == TransactionOperation.Reserve ? "reserve" : "release";

@@ -1,11 +1,14 @@
 namespace Quorate.Client;
 
 /// <summary>
-/// Lets the transactions of one client that contend for the same row run one after the other (transactions.md §6). A queue opens after
-/// a conflict, and exists only while it has transactions. Turns only choose which transaction goes first; no guarantee depends on them.
+/// Lets the transactions of one client that contend for the same row run one after the other (transactions.md §6). A queue opens under
+/// contention, and exists only while it has transactions. Turns only choose which transaction goes first; no guarantee depends on them.
 /// </summary>
 internal sealed class LocalTurns(TimeProvider time)
 {
+    /// <summary>Stands for the duration of a commit when a queue opens before any has failed.</summary>
+    public const long UnknownMicros = MaxTurnMicros;
+
     /// <summary>The round trips that a turn may take. One that meets a conflict and then reserves its rows needs six.</summary>
     private const int RoundTripsPerTurn = 8;
 
@@ -14,6 +17,13 @@ internal sealed class LocalTurns(TimeProvider time)
 
     private readonly Lock _gate = new();
     private readonly Dictionary<RowName, TurnQueue> _queues = [];
+
+    public TimeProvider Time { get; } = time;
+
+    public HotRows Hot { get; } = new(time);
+
+    /// <summary>Gets whether no row has a queue or is hot. It takes no lock, so it is only a hint.</summary>
+    public bool IsIdle => _queues.Count == 0 && Hot.IsEmpty;
 
     /// <summary>Joins the queue of a row, or returns <see langword="null"/> if it has none.</summary>
     public LocalTurn? TryJoin(RowName row)
@@ -32,7 +42,7 @@ internal sealed class LocalTurns(TimeProvider time)
                 if (_queues.TryGetValue(row, out var open))
                     return open.Add(row);
             var longestTurn = TimeSpan.FromMicroseconds(Math.Clamp(RoundTripsPerTurn * commitMicros, MinTurnMicros, MaxTurnMicros));
-            var queue = new TurnQueue(rows, time, longestTurn, OnOverdue);
+            var queue = new TurnQueue(rows, Time, longestTurn, OnOverdue);
             foreach (var row in rows)
                 _queues.Add(row, queue);
             var first = queue.Add(rows[0]);

@@ -4,7 +4,10 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>Identifies a row among those of one client. The key is in hexadecimal.</summary>
-internal readonly record struct RowName(PartitionClient Partition, PrimitiveKind Kind, string Name, string Key);
+internal readonly record struct RowName(PartitionClient Partition, PrimitiveKind Kind, string Name, string Key)
+{
+    public static RowName Of(DataRows rows, byte[] key) => new(rows.Client, rows.Kind, rows.Name, Convert.ToHexString(key));
+}
 
 /// <summary>The state of one row in a transaction: what was read, and what will be written.</summary>
 internal sealed class TransactedRow(byte[] key)
@@ -54,6 +57,14 @@ internal sealed class TransactedRow(byte[] key)
 
     /// <summary>Gets whether the value is known without a read. An addition alone does not make it known.</summary>
     public bool IsKnown => ReadBy is not null || (WrittenBy is not null && Action != DataAction.Add);
+
+    /// <summary>Creates a row that is read and then set, in order to queue for it.</summary>
+    public static TransactedRow Updated(DataRows by, byte[] key, byte[]? value = null)
+    {
+        var row = new TransactedRow(key) { ReadBy = by };
+        row.Set(by, value ?? []);
+        return row;
+    }
 
     /// <summary>Replaces the row's views by views of its partition (keys.md §7).</summary>
     public async ValueTask PlaceAsync(CancellationToken cancellationToken)

@@ -31,6 +31,9 @@ internal sealed class CallResult
     /// <summary>Gets the message of a refusal, or an empty string.</summary>
     public string Reason => Code is AnswerCode.NoRoom or AnswerCode.Invalid ? new ByteReader(Rest).Text() : "";
 
+    /// <inheritdoc cref="Command.EndsAfterWait"/>
+    public bool EndsAfterWait { get; set; }
+
     private bool _hasEnded;
 
     public bool IsOver() => _hasEnded;
@@ -191,6 +194,8 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
         : Command(kind, name, operation)
     {
         internal override bool IsWanted => !result.IsOver();
+
+        internal override bool EndsAfterWait => result.EndsAfterWait;
 
         internal override void Write(ByteWriter into) => arguments(into);
 

@@ -49,9 +49,9 @@ internal readonly ref struct ClientRequest
 
     /// <summary>The operation's name in the audit log and in messages.</summary>
     public string OperationName =>
-        DisablesHistory()
-            ? "map disablehistory"
-            : Operation?.Name ?? $"{(Path == RequestPath.Gossip ? "gossip" : OperationTable.NameOf(Kind))} {_code}";
+        DisablesHistory() ? "map disablehistory"
+        : NameOfUpdate() is { } update ? update
+        : Operation?.Name ?? $"{(Path == RequestPath.Gossip ? "gossip" : OperationTable.NameOf(Kind))} {_code}";
 
     /// <summary>The fence that the request carries; the default if it has none.</summary>
     public FenceMark Fence
@@ -148,6 +148,16 @@ internal readonly ref struct ClientRequest
                 names.Add(name);
         }
         return string.Join(", ", names);
+    }
+
+    /// <summary>Names the write of UpdateAsync by its only part. No other transaction has a set with a condition.</summary>
+    private string? NameOfUpdate()
+    {
+        var parts = Parts();
+        if (_code != (byte)TransactionOperation.Run || parts.Int32() != 1)
+            return null;
+        var part = ReadPart(ref parts);
+        return part.Actions() is { HasCondition: true } actions && actions.Contains(DataAction.Set) ? part.Operation?.Name : null;
     }
 
     private bool DisablesHistory()

@@ -15,6 +15,10 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
     private Prng _prng = new(seed);
     private ScriptedTransaction? _transaction;
     private long _ticket;
+    private bool _isHot;
+    private int _keptCommits;
+    private Step _mustRenew = static () => true;
+    private bool _releasesWithCommit;
 
     public ScriptedCaller Caller => caller;
 
@@ -34,14 +38,21 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
         while (!IsStopping)
         {
             int before = Commits;
+            bool wasHot = _isHot;
+            foreach (var step in wasHot && _ticket == 0 ? ReserveFirst() : [])
+                yield return step;
+            bool keeps = _isHot && _ticket != 0 && ++_keptCommits < Client.KeptReservation.MaxCommits && !_mustRenew();
+            _releasesWithCommit = _ticket != 0 && !keeps;
             for (int conflicts = 0; ; conflicts++)
             {
                 foreach (var step in Attempt())
                     yield return step;
+                _releasesWithCommit = false;
                 if (Commits > before)
                     break;
+                keeps = false;
                 yield return caller.Pause(1_000 * _prng.Between(1, 2 << Math.Min(conflicts, 6)));
-                if (conflicts % AttemptsPerTicket == 0)
+                if (conflicts > 0 && conflicts % AttemptsPerTicket == 0)
                     Release();
                 foreach (var step in Reserve())
                     yield return step;
@@ -51,8 +62,29 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
                 break;
             }
             _transaction = null;
-            Release();
+            _isHot |= !wasHot && _ticket != 0;
+            if (!keeps || IsStopping)
+                Release();
         }
+    }
+
+    /// <summary>Queues in one partition before the first attempt, and waits only for the reservation just ahead.</summary>
+    private IEnumerable<Step> ReserveFirst()
+    {
+        var first = Send(ledger.Partitions[0], TransactionOperation.Reserve);
+        yield return first.IsOver;
+        _isHot = first.Code == AnswerCode.No;
+        _keptCommits = 0;
+        _ticket = _isHot || first.IsDone ? new ByteReader(first.Rest).Int64() : 0;
+        if (!_isHot)
+            yield break;
+        Waits++;
+        _mustRenew = caller.Pause(Client.Contention.RenewAfterMicros);
+        var waiting = Send(ledger.Partitions[0], TransactionOperation.Reserve);
+        waiting.EndsAfterWait = true;
+        yield return waiting.IsOver;
+        foreach (var step in _mustRenew() ? Reserve() : [])
+            yield return step;
     }
 
     /// <summary>Reserves all rows and never releases them.</summary>
@@ -103,6 +135,8 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
     private IEnumerable<Step> Run(int partition, ILookup<int, MapChange> changes)
     {
         var result = caller.Do(partition, TransactionOperation.Run, w => WriteParts(w, changes[partition]));
+        if (_releasesWithCommit)
+            Send(partition, TransactionOperation.Release);
         yield return result.IsOver;
         if (result.Code == AnswerCode.Invalid)
             throw new BreachException("AnswersFit", $"a commit was rejected with {result}");
