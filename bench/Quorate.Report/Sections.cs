@@ -9,7 +9,7 @@ internal static class Sections
         (["zookeeper", "latency"], ZooKeeperSection.MeasureAsync),
         (["fixed-rate"], FixedRateSection.MeasureAsync),
         (["slow-disk"], SlowDiskSection.MeasureAsync),
-        (["transactions"], TransactionSection.MeasureAsync),
+        (["transactions", "contention"], TransactionSection.MeasureAsync),
         (["release"], ReleaseSection.MeasureAsync),
         (["footprint"], FootprintSection.MeasureAsync),
         (["growth"], GrowthSection.MeasureAsync),

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Quorate.Report;
 
 /// <summary>Measures transactions that contend for one key, and transactions that span groups.</summary>
-internal sealed class TransactionSection(Run run, Cluster cluster, QuorateClient client)
+internal sealed partial class TransactionSection(Run run, Cluster cluster, QuorateClient client)
 {
     private const int Callers = 16;
 
@@ -12,6 +12,14 @@ internal sealed class TransactionSection(Run run, Cluster cluster, QuorateClient
         await using var cluster = await Systems.QuorateAsync(run);
         await using var client = QuorateClient.Create(cluster.Connection);
         var section = new TransactionSection(run, cluster, client);
+        if (run.Selected.Contains("transactions"))
+            await section.TransactionsAsync();
+        if (run.Selected.Contains("contention"))
+            await section.HotKeyAsync();
+    }
+
+    private async Task TransactionsAsync()
+    {
         run.Page.Section(
             "Transactions",
             """
@@ -20,9 +28,9 @@ internal sealed class TransactionSection(Run run, Cluster cluster, QuorateClient
             """
         );
         run.Page.Table("measurement", "result", "comparison");
-        await section.CallersAsync();
-        await section.GroupsAsync();
-        await section.ProcessesAsync();
+        await CallersAsync();
+        await GroupsAsync();
+        await ProcessesAsync();
     }
 
     /// <summary>Commits until a time of day, and returns the number of all commits and of those after another time.</summary>
@@ -61,23 +69,8 @@ internal sealed class TransactionSection(Run run, Cluster cluster, QuorateClient
         );
     }
 
-    private async Task<double> ContendAsync(int callers, double seconds)
-    {
-        await MapOf(client).SetAsync("key", 0, run.Cancelled);
-        var clock = Stopwatch.StartNew();
-        long[] commits = await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => RepeatAsync())).WaitAsync(run.Cancelled);
-        double rate = commits.Sum() / clock.Elapsed.TotalSeconds;
-        await VerifyAsync(commits.Sum());
-        return rate;
-
-        async Task<long> RepeatAsync()
-        {
-            long count = 0;
-            for (; clock.Elapsed.TotalSeconds < seconds; count++)
-                await IncrementAsync(client);
-            return count;
-        }
-    }
+    private async Task<double> ContendAsync(int callers, double seconds) =>
+        (await ContendAsync(callers, _ => IncrementAsync(client), seconds)).Rate;
 
     private async Task ProcessesAsync()
     {
