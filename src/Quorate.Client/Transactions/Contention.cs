@@ -12,6 +12,9 @@ internal sealed partial class Contention(ReservationGate gate, LocalTurns turns)
 {
     internal const int MaxPauseMillis = 128;
 
+    /// <summary>The wait after which a transaction checks that new tickets still come after its own.</summary>
+    internal const long CompareTicketsMicros = 4_000_000;
+
     /// <summary>
     /// The attempts after which a transaction goes to the end of the queue. One that keeps failing, such as against writes outside
     /// transactions, must not block the others for good.
@@ -228,15 +231,32 @@ internal sealed partial class Contention(ReservationGate gate, LocalTurns turns)
             (isFirst, Ticket) = await SendAsync(_reserved[0], TransactionOperation.Reserve, 0, cancellationToken).ConfigureAwait(false);
         if (!isFirst && Conflicts == 0 && await TryFollowAsync(cancellationToken).ConfigureAwait(false))
             return;
-        await Task.WhenAll(_reserved.Skip(isFirst ? 1 : 0).Select(s => WaitForTurnAsync(s, Ticket, cancellationToken)))
-            .ConfigureAwait(false);
+        for (var waiting = _reserved.Skip(isFirst ? 1 : 0); ; waiting = _reserved)
+        {
+            bool[] areFirst = await Task.WhenAll(waiting.Select(s => TryWaitForTurnAsync(s, cancellationToken))).ConfigureAwait(false);
+            if (Array.TrueForAll(areFirst, static one => one))
+                return;
+            await TakeLowerTicketAsync(cancellationToken).ConfigureAwait(false);
+        }
     }
 
-    /// <summary>The first command queues the transaction, and the second one waits at the member.</summary>
-    private static async Task WaitForTurnAsync(TransactionShare share, long ticket, CancellationToken cancellationToken)
+    /// <summary>The first command queues the transaction, and the second one waits at the member. Returns false after a long wait.</summary>
+    private async Task<bool> TryWaitForTurnAsync(TransactionShare share, CancellationToken token)
     {
-        for (bool isFirst = false; !isFirst; )
-            (isFirst, _) = await SendAsync(share, TransactionOperation.Reserve, ticket, cancellationToken).ConfigureAwait(false);
+        long began = turns.Time.GetTimestamp();
+        while (!(await SendAsync(share, TransactionOperation.Reserve, Ticket, token, endsAfterWait: true).ConfigureAwait(false)).IsDone)
+            if (turns.Time.GetElapsedTime(began).TotalMicroseconds >= CompareTicketsMicros)
+                return false;
+        return true;
+    }
+
+    /// <summary>Takes a new ticket and keeps the lower one. If the leader's clock has gone back, all new tickets precede the old.</summary>
+    private async Task TakeLowerTicketAsync(CancellationToken cancellationToken)
+    {
+        var (_, fresh) = await SendAsync(_reserved[0], TransactionOperation.Reserve, 0, cancellationToken).ConfigureAwait(false);
+        foreach (var share in _reserved)
+            SendRelease(share, Math.Max(Ticket, fresh));
+        Ticket = Math.Min(Ticket, fresh);
     }
 
     private static async Task<(bool IsDone, long Ticket)> SendAsync(

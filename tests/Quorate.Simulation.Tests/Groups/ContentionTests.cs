@@ -12,6 +12,10 @@ public class ContentionTests
             Assert.True(simulation.Waits > 0, $"seed {seed}: no transaction waited for a reservation");
         });
 
+    [Theory, InlineData("zab", 121), FullData("zab", 133), FullData("primary-backup", 339)]
+    public void No_client_starves_behind_a_queue_that_never_empties(string protocol, ulong seed) =>
+        new ContentionSimulation(protocol, seed).Run();
+
     /// <summary>With this seed, a partition changes its leader just after the last reservation was made.</summary>
     [Fact]
     public void A_leader_change_only_restarts_the_time_to_live_of_a_reservation() => new ContentionSimulation("raft", 9).Run();

@@ -100,16 +100,37 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
             if (!first.IsDone)
                 Waits++;
         }
+        var mustCompare = caller.Pause(Client.Contention.CompareTicketsMicros);
         for (var waiting = ledger.Partitions.ToList(); waiting.Count > 0; )
         {
             var results = waiting.ConvertAll(partition => Send(partition, TransactionOperation.Reserve));
+            results.ForEach(static result => result.EndsAfterWait = true);
             yield return ScriptedCaller.All(results);
             if (results.Find(static r => r.Code == AnswerCode.Invalid) is { } refused)
                 throw new BreachException("AnswersFit", $"a reservation was rejected with {refused}");
             waiting = [.. waiting.Where((_, i) => results[i].Code == AnswerCode.No)];
-            if (waiting.Count > 0)
-                Waits++;
+            if (waiting.Count == 0)
+                yield break;
+            Waits++;
+            if (!mustCompare())
+                continue;
+            foreach (var step in TakeLowerTicket())
+                yield return step;
+            waiting = [.. ledger.Partitions];
+            mustCompare = caller.Pause(Client.Contention.CompareTicketsMicros);
         }
+    }
+
+    private IEnumerable<Step> TakeLowerTicket()
+    {
+        var result = Send(ledger.Partitions[0], TransactionOperation.Reserve, 0);
+        yield return result.IsOver;
+        if (result.Code is not (AnswerCode.Done or AnswerCode.No))
+            yield break;
+        long fresh = new ByteReader(result.Rest).Int64();
+        foreach (int partition in ledger.Partitions)
+            Send(partition, TransactionOperation.Release, Math.Max(_ticket, fresh));
+        _ticket = Math.Min(_ticket, fresh);
     }
 
     /// <summary>Runs the transaction once.</summary>
@@ -181,9 +202,9 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
         _ticket = 0;
     }
 
-    private CallResult Send(int partition, TransactionOperation operation)
+    private CallResult Send(int partition, TransactionOperation operation, long? other = null)
     {
-        long ticket = _ticket;
+        long ticket = other ?? _ticket;
         MapChange[] rows =
         [
             .. Enumerable
