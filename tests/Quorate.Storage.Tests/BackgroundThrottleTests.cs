@@ -8,7 +8,7 @@ public class BackgroundThrottleTests
 
     [Theory]
     [InlineData(BackgroundPace.Urgent, 1, 0)]
-    [InlineData(BackgroundPace.Routine, 1, 64 * 20)]
+    [InlineData(BackgroundPace.Routine, 16 * 1024, 64 * 20)]
     [InlineData(BackgroundPace.Routine, Mebibyte / 4, 64 * 5)]
     [InlineData(BackgroundPace.Routine, 0, 45)]
     [InlineData(BackgroundPace.Backup, 1, 64 * 60)]
@@ -28,6 +28,37 @@ public class BackgroundThrottleTests
         for (int i = 0; i < 64; i++)
             throttle.Pause(Mebibyte);
         Assert.Equal(expectedMillis, slept);
+    }
+
+    [Theory]
+    [InlineData(BackgroundPace.Routine, 8192, 16, 256 * 1024)]
+    [InlineData(BackgroundPace.Routine, 8192, 15, int.MaxValue)]
+    [InlineData(BackgroundPace.Routine, 12288, 16, int.MaxValue)]
+    [InlineData(BackgroundPace.Urgent, 8192, 16, int.MaxValue)]
+    public void Pieces_are_small_only_beside_single_writes(object pace, int batchBytes, int batches, int expectedBytes)
+    {
+        var throttle = new BackgroundThrottle(_ => Assert.Fail("An update must not pause."));
+        for (int batch = 1; batch <= batches; batch++)
+            throttle.Update((BackgroundPace)pace, batch * batchBytes);
+        Assert.Equal(expectedBytes, throttle.MaxPieceBytes);
+    }
+
+    [Theory, InlineData(6), InlineData(10), InlineData(50)]
+    public void Beside_single_writes_the_work_is_three_times_as_fast_as_the_journal(int batchesPerStep)
+    {
+        long written = 0;
+        BackgroundThrottle throttle = null!;
+        throttle = new BackgroundThrottle(_ => Write(batchesPerStep));
+        Write(16);
+        for (int done = 0; done < 60 * Mebibyte; done += throttle.MaxPieceBytes)
+            Assert.True(throttle.Pause(throttle.MaxPieceBytes));
+        Assert.InRange(written, 19 * Mebibyte, 21 * Mebibyte);
+
+        void Write(int batches)
+        {
+            for (int i = 0; i < batches; i++)
+                throttle.Update(BackgroundPace.Routine, written += 8192);
+        }
     }
 
     [Fact]

@@ -113,6 +113,9 @@ internal interface IDisk
     /// <summary>Takes one finished work item. Items finish in order within a queue, and in any order across queues.</summary>
     bool TryComplete(out DiskWork work);
 
+    /// <summary>Gets the most bytes that background work should write before it calls <see cref="Throttle"/>.</summary>
+    int MaxPieceBytes => int.MaxValue;
+
     /// <summary>Lets the disk delay large background work, which calls it after each piece.</summary>
     /// <returns><see langword="true"/> if the work should also sync the piece, so that no large flush stalls the journal.</returns>
     bool Throttle(int bytes) => false;

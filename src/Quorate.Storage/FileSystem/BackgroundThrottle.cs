@@ -25,24 +25,58 @@ internal sealed class BackgroundThrottle(Action<int> sleep)
         BackupBytesPerMilli = 16 * 1024,
         IdleSteps = 10;
 
+    /// <summary>A batch with a single small write takes two blocks. The load is light after a number of such batches in a row.</summary>
+    private const int SmallBatchBytes = 2 * Limits.BlockBytes,
+        LightBatches = 16;
+
+    private const int LightPieceBytes = 256 * 1024,
+        LightBytesPerMilli = 24 * 1024,
+        LightLead = 3;
+
     private volatile BackgroundPace _pace;
     private long _journalBytes,
-        _seenBytes;
+        _seenBytes,
+        _resumedAtBytes;
     private int _unchangedSteps;
+    private volatile int _smallBatches;
+
+    /// <inheritdoc cref="IDisk.MaxPieceBytes"/>
+    public int MaxPieceBytes => IsLight ? LightPieceBytes : int.MaxValue;
+
+    /// <summary>Gets whether clients write one at a time, so that the flush of a large piece would take several times as long as a write.</summary>
+    private bool IsLight => _pace == BackgroundPace.Routine && _smallBatches == LightBatches;
 
     /// <summary>Reports the state of the member. The event loop calls it in each turn.</summary>
     public void Update(BackgroundPace pace, long journalBytes)
     {
         _pace = pace;
+        if (journalBytes > _journalBytes)
+            _smallBatches = journalBytes - _journalBytes <= SmallBatchBytes ? Math.Min(_smallBatches + 1, LightBatches) : 0;
         Volatile.Write(ref _journalBytes, journalBytes);
     }
 
     /// <inheritdoc cref="IDisk.Throttle"/>
     public bool Pause(int bytes)
     {
+        if (IsLight)
+            return PauseUnderLightLoad(bytes);
         var (bytesPerMilli, lead) = _pace == BackgroundPace.Backup ? (BackupBytesPerMilli, 2) : (RoutineBytesPerMilli, 4);
-        long until = Volatile.Read(ref _journalBytes) + bytes / lead;
-        int steps = bytes / bytesPerMilli / StepMillis;
+        return Wait(Volatile.Read(ref _journalBytes) + bytes / lead, bytes / bytesPerMilli);
+    }
+
+    /// <summary>Counts the journal's growth from the previous pause. Otherwise the many pauses would let the work fall behind.</summary>
+    private bool PauseUnderLightLoad(int bytes)
+    {
+        long until = Math.Max(_resumedAtBytes, Volatile.Read(ref _journalBytes) - 2 * LightPieceBytes) + bytes / LightLead;
+        bool isBusy = Wait(until, bytes / LightBytesPerMilli);
+        _resumedAtBytes = Math.Min(until, Volatile.Read(ref _journalBytes));
+        return isBusy;
+    }
+
+    /// <summary>Waits until the journal has reached a size. Returns false if the journal is idle, or the time is too short to wait.</summary>
+    private bool Wait(long until, int maxMillis)
+    {
+        int steps = maxMillis / StepMillis;
         for (int step = 0; step < steps; step++)
         {
             long written = Volatile.Read(ref _journalBytes);

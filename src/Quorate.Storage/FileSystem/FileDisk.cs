@@ -49,6 +49,8 @@ internal sealed class FileDisk : IDisk, IDisposable
 
     public BackgroundThrottle Background { get; } = new(Thread.Sleep);
 
+    public int MaxPieceBytes => Background.MaxPieceBytes;
+
     public bool Throttle(int bytes) => Background.Pause(bytes);
 
     public string[] List(string directory) => WithDescriptor(() => Names(directory, Directory.GetFiles));

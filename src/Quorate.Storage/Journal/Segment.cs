@@ -87,11 +87,7 @@ internal sealed class CreateSegmentWork(string folder, ulong number, int length,
                 IsWriting = true;
                 var piece = new byte[Math.Min(PieceBytes, length)];
                 for (int at = 0; at < length; at += piece.Length)
-                {
-                    file.Write(at, piece.AsSpan(0, Math.Min(piece.Length, length - at)));
-                    if (disk.Throttle(piece.Length))
-                        file.Sync();
-                }
+                    disk.WritePaced(file, at, piece.AsSpan(0, Math.Min(piece.Length, length - at)));
                 file.Sync();
                 IsWriting = false;
             }

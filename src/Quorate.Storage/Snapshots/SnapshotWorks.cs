@@ -34,9 +34,7 @@ internal sealed class WriteSnapshotWork(SnapshotSink sink, byte[] bytes, int len
             return;
         try
         {
-            Sink.File!.Write(offset, Bytes.AsSpan(0, Length));
-            if (disk.Throttle(Length) || sync)
-                Sink.File.Sync();
+            disk.WritePaced(Sink.File!, offset, Bytes.AsSpan(0, Length), sync);
         }
         catch (DiskException e)
         {
