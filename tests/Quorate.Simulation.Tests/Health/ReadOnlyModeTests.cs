@@ -11,7 +11,15 @@ public class ReadOnlyModeTests
 {
     private const long DelayMicros = 2_000_000;
 
-    [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos"), InlineData("totem"), InlineData("pbft"), Trait("Tier", "Slow")]
+    [
+        Theory,
+        InlineData("raft"),
+        InlineData("zab"),
+        InlineData("multi-paxos"),
+        InlineData("totem"),
+        InlineData("pbft"),
+        Trait("Tier", "Slow")
+    ]
     public void The_mode_lasts_from_the_loss_of_the_quorum_until_its_return(string protocol)
     {
         var cluster = Start(protocol);
