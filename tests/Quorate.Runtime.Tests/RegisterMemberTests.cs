@@ -116,7 +116,7 @@ public class RegisterMemberTests
         Assert.Null(Change(1, MembershipChange.Remove, 1));
         _network.Until(() => _all[0].Kind.Group is { InactiveReason: not null } && !_all[0].Node.Member.Serving);
         Assert.Equal("kept", Ask(3, ChangeKind.Read));
-        Assert.Contains("is in the group already", Change(1, MembershipChange.Add, 4), StringComparison.Ordinal);
+        Assert.Contains("is already in the group", Change(1, MembershipChange.Add, 4), StringComparison.Ordinal);
     }
 
     [Fact]
