@@ -5,7 +5,7 @@ using Quorate.Runtime.Signatures;
 namespace Quorate.Runtime.Certified;
 
 // Membership changes (pbft.md §17 H7). An operator's approval is signed by this member and counts once it is applied. The change takes
-// effect when f + 1 members have approved it. The answers are written to the audit log, so their wording is frozen.
+// effect when f + 1 members have approved it.
 internal sealed partial class CertifiedHost
 {
     private readonly List<(Approval Approval, Action<ChangeFailure?, string> Answer)> _approvals = [];

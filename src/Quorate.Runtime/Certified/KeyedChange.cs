@@ -2,7 +2,7 @@ using Quorate.Runtime.Signatures;
 
 namespace Quorate.Runtime.Certified;
 
-/// <summary>A membership change in a group with keys. Its refusals are written to the audit log, so their wording is frozen.</summary>
+/// <summary>A membership change in a group with keys.</summary>
 /// <param name="With">The member to add or replace, or <see langword="null"/>.</param>
 /// <param name="Without">Otherwise, the member to remove.</param>
 internal readonly record struct KeyedChange(ConfiguredMember? With, ReplicaId Without)

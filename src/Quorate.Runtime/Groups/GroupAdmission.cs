@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Groups;
 /// <summary>
 /// Refuses an operator's request that the present members cannot carry out, before anything is changed (partitions.md §6). It plans with
 /// the same functions as <see cref="GroupPlanner"/>. Malformed requests pass, and the catalog refuses them. The refusals
-/// are written to the audit log, so their wording is frozen.
+/// are reworded by released clients, so their wording is frozen.
 /// </summary>
 internal sealed class GroupAdmission(
     MemberOptions options,

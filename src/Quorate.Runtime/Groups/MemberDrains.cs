@@ -6,8 +6,8 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Groups;
 
 /// <summary>
-/// Moves all replicas away from a member before an operator removes it, or cancels that (partitions.md §4.3). The answers are written to
-/// the audit log, so their wording is frozen.
+/// Moves all replicas away from a member before an operator removes it, or cancels that (partitions.md §4.3). The answers reach
+/// members of other releases, so their wording is frozen.
 /// </summary>
 internal sealed class MemberDrains(
     Partition root,

@@ -18,7 +18,7 @@ internal enum MembershipChange : byte
 /// <summary>
 /// Changes the configuration, one voter at a time (Raft §4.1). A listed member that returns with an unknown data directory regains its vote
 /// automatically in two committed changes (storage.md §6.3): the old directory loses its vote, and the new one gets a vote after catching
-/// up. Refusals are written to the audit log, so their wording is frozen.
+/// up. Refusals reach members of other releases, so their wording is frozen.
 /// </summary>
 internal sealed class Membership(SessionHost sessions, IEventLog eventLog, WindowCapacity capacity, MemberStore store, string ownAddress)
 {
