@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Quorate.Report;
 
 /// <summary>Measures transactions that contend for one key, and transactions that span groups.</summary>

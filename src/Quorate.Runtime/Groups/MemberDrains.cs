@@ -1,6 +1,5 @@
 using Quorate.Runtime.Health;
 using Quorate.Runtime.Membership;
-using Quorate.Runtime.Sessions;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Groups;

@@ -31,7 +31,7 @@ public class RedundancyTests
         var cluster = Formed(3, "raft", GroupRow.Disk, replicas);
         var byDefault = cluster.Group! with { Replicas = 0 };
         Assert.All(cluster.Members, m => Assert.Equal(("", trouble), (TroubleAt(m), GroupHealth.Of(m.Member, byDefault).Trouble)));
-        Assert.Equal(GroupProblems.FewCopies, GroupHealth.Of(cluster[1].Member, byDefault).Problems);
+        Assert.Equal(GroupProblems.FewCopies, GroupHealth.Of(cluster.Members[0].Member, byDefault).Problems);
     }
 
     [Fact]

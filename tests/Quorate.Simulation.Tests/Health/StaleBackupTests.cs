@@ -61,7 +61,7 @@ public class StaleBackupTests
         Assert.All(cluster.Members, static m =>
             Assert.Equal("partition 1 was emptied, because too many members restarted", GroupAt(m).Trouble)
         );
-        Assert.Equal(GroupProblems.Emptied, GroupAt(cluster[1]).Problems);
+        Assert.Equal(GroupProblems.Emptied, GroupAt(cluster.Members[0]).Problems);
     }
 
     [Fact]
