@@ -236,7 +236,8 @@ internal sealed partial class Contention(ReservationGate gate, LocalTurns turns)
             bool[] areFirst = await Task.WhenAll(waiting.Select(s => TryWaitForTurnAsync(s, cancellationToken))).ConfigureAwait(false);
             if (Array.TrueForAll(areFirst, static one => one))
                 return;
-            await TakeLowerTicketAsync(cancellationToken).ConfigureAwait(false);
+            foreach (var issuer in _reserved) // the clocks of their leaders may differ
+                await TakeLowerTicketAsync(issuer, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -251,10 +252,10 @@ internal sealed partial class Contention(ReservationGate gate, LocalTurns turns)
     }
 
     /// <summary>Takes a new ticket and keeps the lower one. If the leader's clock has gone back, all new tickets precede the old.</summary>
-    private async Task TakeLowerTicketAsync(CancellationToken cancellationToken)
+    private async Task TakeLowerTicketAsync(TransactionShare issuer, CancellationToken cancellationToken)
     {
-        var (_, fresh) = await SendAsync(_reserved[0], TransactionOperation.Reserve, 0, cancellationToken).ConfigureAwait(false);
-        foreach (var share in _reserved)
+        var (_, fresh) = await SendAsync(issuer, TransactionOperation.Reserve, 0, cancellationToken).ConfigureAwait(false);
+        foreach (var share in _reserved.Where(one => one == issuer || fresh < Ticket))
             SendRelease(share, Math.Max(Ticket, fresh));
         Ticket = Math.Min(Ticket, fresh);
     }

@@ -114,21 +114,21 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
             Waits++;
             if (!mustCompare())
                 continue;
-            foreach (var step in TakeLowerTicket())
+            foreach (var step in ledger.Partitions.SelectMany(TakeLowerTicket))
                 yield return step;
             waiting = [.. ledger.Partitions];
             mustCompare = caller.Pause(Client.Contention.CompareTicketsMicros);
         }
     }
 
-    private IEnumerable<Step> TakeLowerTicket()
+    private IEnumerable<Step> TakeLowerTicket(int issuer)
     {
-        var result = Send(ledger.Partitions[0], TransactionOperation.Reserve, 0);
+        var result = Send(issuer, TransactionOperation.Reserve, 0);
         yield return result.IsOver;
         if (result.Code is not (AnswerCode.Done or AnswerCode.No))
             yield break;
         long fresh = new ByteReader(result.Rest).Int64();
-        foreach (int partition in ledger.Partitions)
+        foreach (int partition in ledger.Partitions.Where(one => one == issuer || fresh < _ticket))
             Send(partition, TransactionOperation.Release, Math.Max(_ticket, fresh));
         _ticket = Math.Min(_ticket, fresh);
     }
