@@ -46,6 +46,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>
                 : await turn.BeginAsync(overlaps, update.Generation, cancellationToken).ConfigureAwait(false);
             var view = refusal is not null || turn.IsReserved ? AfterCommand : this;
             var (value, read) = await view.ComputeAsync(update, carried, cancellationToken).ConfigureAwait(false);
+            if (turn.Ticket is null)
+                return await RaceAsync(update, turn, value, read, cancellationToken).ConfigureAwait(false);
             var call = Begin(update, value, read);
             long sentAt = ClientClock.Micros();
             if (await turn.SendAsync(call, cancellationToken).ConfigureAwait(false))
@@ -54,6 +56,29 @@ internal sealed partial class ConnectedMap<TKey, TValue>
                 return new(update.Key, value, EndWrite(call));
             }
             refusal = (call.EndRefused(), sentAt);
+        }
+    }
+
+    /// <summary>Retries at once with the entry in each refusal. With a read in between, it would lose to writers that do so.</summary>
+    private async Task<Entry<TKey, TValue>> RaceAsync(
+        Update update,
+        ContendedUpdate turn,
+        TValue value,
+        long? read,
+        CancellationToken token
+    )
+    {
+        while (true)
+        {
+            var call = Begin(update, value, read);
+            if (await turn.SendAsync(call, token).ConfigureAwait(false))
+            {
+                turn.OnCommitted(call.Version, update.Generation);
+                return new(update.Key, value, EndWrite(call));
+            }
+            var current = ReadCurrentEntry(call, update.Key);
+            call.Recycle();
+            (value, read) = (Compute(update, current), current?.Version);
         }
     }
 

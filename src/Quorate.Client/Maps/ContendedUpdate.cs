@@ -3,13 +3,16 @@ namespace Quorate.Client;
 /// <summary>Lets a call of UpdateAsync take turns in the same queues as a transaction on its row (transactions.md §6).</summary>
 internal sealed class ContendedUpdate(ConnectedClient client, DataRows rows, byte[] key) : IDisposable
 {
+    private const int MaxLostTurns = 3;
+
     private readonly Contention _contention = new(client.Reservations, client.Turns) { IsUpdate = true };
     private readonly RowName _name = RowName.Of(rows, key);
     private byte[] _value = [];
     private bool _hasStoppedWaiting;
+    private int _lostTurns;
 
-    /// <summary>Gets the <see cref="DataCall.Ticket"/> of the next write. An update that cannot wait ignores reservations.</summary>
-    public long? Ticket => _hasStoppedWaiting || _contention.CannotReserve ? null : _contention.Ticket;
+    /// <summary>Gets the <see cref="DataCall.Ticket"/> of the next write. It is null if reserving cannot help.</summary>
+    public long? Ticket => _hasStoppedWaiting || _contention.CannotReserve || _lostTurns >= MaxLostTurns ? null : _contention.Ticket;
 
     /// <summary>Gets whether the update has reserved its row before the first read.</summary>
     public bool IsReserved { get; private set; }
@@ -27,6 +30,8 @@ internal sealed class ContendedUpdate(ConnectedClient client, DataRows rows, byt
     /// <summary>Waits like <see cref="BeginAsync"/> after a refused write, which was sent at the specified time.</summary>
     public async ValueTask<CommittedRow?> RetryAsync(bool isBusy, long sentAt, int generation, CancellationToken cancellationToken)
     {
+        if (!isBusy && _contention.Ticket != 0 && ++_lostTurns >= MaxLostTurns)
+            return null; // other writers ignore the reservation, as the updates of older clients do
         _contention.OnCommitting(sentAt);
         var row = TransactedRow.Updated(await rows.PlaceAsync(key, cancellationToken).ConfigureAwait(false), key);
         await WaitAsync(token => _contention.WaitAsync([new(_name, row)], isBusy, token), cancellationToken).ConfigureAwait(false);

@@ -102,6 +102,25 @@ public sealed class HotKeyTests(KeyedMemberFixture member) : IClassFixture<Keyed
     }
 
     [Fact]
+    public async Task An_update_that_keeps_losing_to_plain_writes_retries_without_reserving_or_reading()
+    {
+        var map = MapOf(Connect());
+        using var calls = new TracedCalls();
+        int runs = 0;
+
+        var updated = await map.UpdateAsync("k", old =>
+        {
+            if (++runs <= 20)
+                Block(map.SetAsync("k", runs));
+            return (old?.Value ?? 0) + 100;
+        });
+
+        Assert.Equal(120, updated.Value);
+        Assert.Equal(3, calls.Succeeded.Count(static name => name == "transaction.reserve"));
+        Assert.Equal(6, calls.Succeeded.Count(static name => name == "map.get"));
+    }
+
+    [Fact]
     public async Task An_exception_for_a_stale_carried_value_does_not_reach_the_caller()
     {
         var map = MapOf(Connect());
