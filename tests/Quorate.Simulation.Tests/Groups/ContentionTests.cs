@@ -16,6 +16,9 @@ public class ContentionTests
     public void No_client_starves_behind_a_queue_that_never_empties(string protocol, ulong seed) =>
         new ContentionSimulation(protocol, seed).Run();
 
+    [Fact]
+    public void Clients_that_never_reserve_first_take_turns_too() => new ContentionSimulation("raft", 0) { ReservesFirst = false }.Run();
+
     /// <summary>With this seed, a partition changes its leader just after the last reservation was made.</summary>
     [Fact]
     public void A_leader_change_only_restarts_the_time_to_live_of_a_reservation() => new ContentionSimulation("raft", 9).Run();

@@ -15,7 +15,8 @@ public class CombinedMutantTests(ITestOutputHelper output)
     private const int MaxSeeds = 20;
 
     private static readonly Action<ulong> s_limits = static i => SmallLimitTests.Run(WorldKind.Typed, "raft", 7 * (i + 1));
-    private static readonly Action<ulong> s_contention = static seed => new ContentionSimulation("raft", seed).Run();
+    private static readonly Action<ulong> s_contention = static seed =>
+        new ContentionSimulation("raft", seed) { ReservesFirst = false }.Run();
     private static readonly Action<ulong> s_recovery = static seed => new PartitionRecoverySimulation("raft", seed).Run();
 
     private static readonly Dictionary<Mutant, (string Invariant, Action<ulong> Simulate, ulong RecordedSeed)> s_searches = new()

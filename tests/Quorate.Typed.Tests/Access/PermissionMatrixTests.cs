@@ -120,7 +120,7 @@ public class PermissionMatrixTests
         var cluster = new GateCluster();
         cluster.Users.With("holder", Proof.Password, ("", Right.Hold));
         var begin = OperationTable.Find(RequestPath.Command, PrimitiveKind.Transaction, (byte)TransactionOperation.Begin)!;
-        Assert.Contains("if it has an id", Send(cluster.Typed("holder"), begin, null).Reason, StringComparison.Ordinal);
+        Assert.Contains("that has an id", Send(cluster.Typed("holder"), begin, null).Reason, StringComparison.Ordinal);
     }
 
     /// <summary>A made-up ticket is older than all others, so only a user that may write all of the rows is trusted with one.</summary>

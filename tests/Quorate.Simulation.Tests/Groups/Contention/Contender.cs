@@ -30,6 +30,9 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
     /// <summary>The probability that the client abandons a transaction after reserving. Its sessions stay open.</summary>
     public double Forgets { get; set; }
 
+    /// <inheritdoc cref="ContentionSimulation.ReservesFirst"/>
+    public bool ReservesFirst { get; set; } = true;
+
     /// <summary>Whether the client stops after the current transaction.</summary>
     public bool IsStopping { get; set; }
 
@@ -62,7 +65,7 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
                 break;
             }
             _transaction = null;
-            _isHot |= !wasHot && _ticket != 0;
+            _isHot |= ReservesFirst && !wasHot && _ticket != 0;
             if (!keeps || IsStopping)
                 Release();
         }

@@ -44,11 +44,15 @@ internal sealed class ContentionSimulation
 
     public int Waits => _contenders.Sum(static contender => contender.Waits);
 
+    /// <summary>Gets whether clients queue for a hot row voluntarily. Those of 0.3.0 queue only after the members refuse them.</summary>
+    public bool ReservesFirst { get; init; } = true;
+
     public void Run()
     {
         foreach (var contender in _contenders)
         {
             contender.Forgets = 0.03;
+            contender.ReservesFirst = ReservesFirst;
             contender.Caller.Run(contender.Transact());
         }
         for (int i = 0; i < Faults; i++)
