@@ -149,7 +149,7 @@ internal sealed class PartitionSession
 
     public bool HasEnded => _hasEnded;
 
-    /// <summary>Gets whether a member serves the session. A move to the own member is no outage.</summary>
+    /// <summary>Gets whether a member serves the session. A move to its own member is no outage.</summary>
     private bool HasMember => Core.IsServed || Core.IsMoving;
 
     /// <summary>Gets the monotonic time, in microseconds, by which <see cref="Process"/> must be called.</summary>

@@ -104,7 +104,7 @@ internal sealed class MemberDialer
         return left ?? (_redials ? null : _replicas.Next(Servers.Count)) ?? Servers.Next();
     }
 
-    /// <summary>Makes the next attempt go to the own member at once. If it fails, the one after it returns to the current member.</summary>
+    /// <summary>Sends the next attempt to the local member at once. If it fails, the one after it returns to the current member.</summary>
     public void BeginMove(long now)
     {
         _left = Server;

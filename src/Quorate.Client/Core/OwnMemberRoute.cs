@@ -28,7 +28,7 @@ internal sealed class OwnMemberRoute(OwnMember own, ClientSettings settings)
 
     private bool Serves => own.ClusterServing(settings.Partition) is not 0 and var cluster && !settings.Identity.IsOther(cluster);
 
-    /// <summary>Returns whether a session that <paramref name="server"/> serves should move to the own member now.</summary>
+    /// <summary>Returns whether a session that <paramref name="server"/> serves should move to the local member now.</summary>
     public bool Check(string server, long now)
     {
         if (now < CheckAt)
@@ -53,7 +53,7 @@ internal sealed class OwnMemberRoute(OwnMember own, ClientSettings settings)
         _usedSince = Instant.Never;
     }
 
-    /// <summary>Returns whether the next attempt goes to the own member, and counts it. Only the first one needs no checks.</summary>
+    /// <summary>Returns whether the next attempt goes to the local member, and counts it. Only the first one needs no checks.</summary>
     public bool TryDial()
     {
         if ((_wasDialed && _passed < _required) || !Serves)

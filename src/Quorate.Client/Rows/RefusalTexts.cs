@@ -254,7 +254,7 @@ internal static partial class RefusalTexts
         (" lists them", " to list the groups"),
     ];
 
-    /// <summary>Rewords a group's trouble, or a text that includes it. Names in quotes are kept.</summary>
+    /// <summary>Rewords a group's trouble, or a message that includes it. Names in quotes are kept.</summary>
     public static string RewordTrouble(string text)
     {
         if (text.Length == 0)

@@ -95,7 +95,7 @@ internal sealed partial class Contention
     }
 
     /// <summary>
-    /// Waits until the reservation just ahead has gone, and returns whether the own one is still fresh. An older one may remain, if the
+    /// Waits until the reservation just ahead has gone, and returns whether this one is still fresh. An older one may remain, if the
     /// transaction ahead has given up. The commit is then refused.
     /// </summary>
     private async Task<bool> TryFollowAsync(CancellationToken cancellationToken)
