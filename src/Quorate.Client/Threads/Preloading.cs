@@ -8,9 +8,6 @@ namespace Quorate.Client;
 /// Does in advance what the runtime would do at a first use. An assembly that once fails to load for lack of a descriptor, and a type that
 /// once fails to initialize for lack of memory, stay unusable until the process exits.
 /// </summary>
-[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "What the trimmer has removed is never needed.")]
-[UnconditionalSuppressMessage("Trimming", "IL2059", Justification = "What the trimmer has removed is never needed.")]
-[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "What the trimmer has removed is never needed.")]
 internal static class Preloading
 {
     /// <summary>The assemblies whose references are needed too, by the beginnings of their names.</summary>
@@ -29,6 +26,7 @@ internal static class Preloading
     }
 
     /// <summary>Loads the assemblies that an assembly refers to. With Native AOT, there are none.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "What the trimmer has removed is never needed.")]
     public static void LoadReferences(Assembly root)
     {
         if (!RuntimeFeature.IsDynamicCodeSupported)
@@ -56,6 +54,8 @@ internal static class Preloading
         }
     }
 
+    [UnconditionalSuppressMessage("Trimming", "IL2059", Justification = "What the trimmer has removed is never needed.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "What the trimmer has removed is never needed.")]
     private static void Initialize(Type type)
     {
         if (type.ContainsGenericParameters || type.TypeInitializer is null)
@@ -65,6 +65,7 @@ internal static class Preloading
     }
 
     /// <summary>Most initializers are those that the compiler generates for lambdas.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "What the trimmer has removed is never needed.")]
     private static void InitializeTypes()
     {
         try

@@ -43,7 +43,9 @@ internal static class TieringWorker
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static void Wake(long now)
     {
-        if (!RuntimeFeature.IsDynamicCodeCompiled || now - s_wokenAt < IntervalMicros)
+        if (!RuntimeFeature.IsDynamicCodeCompiled)
+            return;
+        if (now - s_wokenAt < IntervalMicros)
             return;
         try
         {
@@ -59,8 +61,7 @@ internal static class TieringWorker
         }
     }
 
-    [UnconditionalSuppressMessage("Trimming", "IL2060", Justification = "The method uses no member of its type arguments.")]
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "It is called only where code is compiled at run time.")]
+    [RequiresDynamicCode("Compiles a new method.")]
     private static Action CreateMethod()
     {
         var arguments = new Type[4];

@@ -1,5 +1,5 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using Quorate.Wire;
 
@@ -37,18 +37,17 @@ internal sealed class EnumKeys(Type type, KeyFormat numbers) : KeyFormat
 }
 
 /// <summary>Encodes tuple keys as the concatenation of their elements.</summary>
-internal sealed class TupleKeys(Type type, KeyFormat[] elements, KeyFamily family) : KeyFormat
+internal sealed class TupleKeys(ConstructorInfo constructor, KeyFormat[] elements, KeyFamily family) : KeyFormat
 {
-    private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
-
-    private static readonly Type[] s_tuples =
+    /// <summary>The trimmer keeps these constructors, because each call names its type.</summary>
+    private static readonly ConstructorInfo[] s_constructors =
     [
-        typeof(ValueTuple<,>),
-        typeof(ValueTuple<,,>),
-        typeof(ValueTuple<,,,>),
-        typeof(ValueTuple<,,,,>),
-        typeof(ValueTuple<,,,,,>),
-        typeof(ValueTuple<,,,,,,>),
+        typeof(ValueTuple<,>).GetConstructors()[0],
+        typeof(ValueTuple<,,>).GetConstructors()[0],
+        typeof(ValueTuple<,,,>).GetConstructors()[0],
+        typeof(ValueTuple<,,,,>).GetConstructors()[0],
+        typeof(ValueTuple<,,,,,>).GetConstructors()[0],
+        typeof(ValueTuple<,,,,,,>).GetConstructors()[0],
     ];
 
     public override KeyFamily Family => family;
@@ -56,12 +55,12 @@ internal sealed class TupleKeys(Type type, KeyFormat[] elements, KeyFamily famil
     /// <returns>The format, or <see langword="null"/> if the type is not a tuple of key types.</returns>
     public static TupleKeys? TryCreate(Type type, Func<Type, KeyFormat?> find)
     {
-        if (!type.IsGenericType || !s_tuples.Contains(type.GetGenericTypeDefinition()))
+        if (!type.IsGenericType || Array.Find(s_constructors, c => c.DeclaringType == type.GetGenericTypeDefinition()) is not { } open)
             return null;
         KeyFormat[] elements = [.. type.GenericTypeArguments.Select(find).OfType<KeyFormat>()];
         KeyPart[] parts = [.. elements.SelectMany(static element => element.Family.Parts)];
         return elements.Length == type.GenericTypeArguments.Length && parts.Length <= KeyFamily.MaxParts
-            ? new(type, elements, KeyFamily.Of(parts))
+            ? new((ConstructorInfo)type.GetMemberWithSameMetadataDefinitionAs(open), elements, KeyFamily.Of(parts))
             : null;
     }
 
@@ -71,18 +70,11 @@ internal sealed class TupleKeys(Type type, KeyFormat[] elements, KeyFamily famil
             elements[i].WriteBoxed(((ITuple)key)[i]!, into, isLast && i == elements.Length - 1);
     }
 
-    [DynamicDependency(Constructors, typeof(ValueTuple<,>))]
-    [DynamicDependency(Constructors, typeof(ValueTuple<,,>))]
-    [DynamicDependency(Constructors, typeof(ValueTuple<,,,>))]
-    [DynamicDependency(Constructors, typeof(ValueTuple<,,,,>))]
-    [DynamicDependency(Constructors, typeof(ValueTuple<,,,,,>))]
-    [DynamicDependency(Constructors, typeof(ValueTuple<,,,,,,>))]
-    [UnconditionalSuppressMessage("Trimming", "IL2077", Justification = "The constructors of all these tuples are kept above.")]
     public override object ReadBoxed(ref ReadOnlySpan<byte> keys, bool isLast)
     {
         object[] values = new object[elements.Length];
         for (int i = 0; i < values.Length; i++)
             values[i] = elements[i].ReadBoxed(ref keys, isLast && i == values.Length - 1);
-        return Activator.CreateInstance(type, values)!;
+        return constructor.Invoke(values);
     }
 }

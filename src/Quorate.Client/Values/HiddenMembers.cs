@@ -12,9 +12,6 @@ namespace Quorate.Client;
 /// Lets System.Text.Json read the members that it writes but cannot set: private setters, read-only fields, and get-only properties that
 /// return a field. Where trimming has removed the metadata, a member stays unset and <see cref="JsonValues"/> refuses the value.
 /// </summary>
-[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Optional)]
-[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Optional)]
-[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Optional)]
 internal static class HiddenMembers
 {
     private const string Optional = "Missing metadata only makes the serializer refuse a value that it could not read back.";
@@ -38,6 +35,7 @@ internal static class HiddenMembers
     }
 
     /// <summary>Finds the parameterless constructor of a type whose public constructors the serializer cannot use.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Optional)]
     private static ConstructorInfo? FindPrivateConstructor(JsonTypeInfo type)
     {
         if (type.Type.IsAbstract || type.Type.GetConstructor(Instance, Type.EmptyTypes) is not { IsPublic: false } hidden)
@@ -73,6 +71,8 @@ internal static class HiddenMembers
     }
 
     /// <summary>Finds the field that a getter returns: as it is, created on first use, or as a read-only view.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Optional)]
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Optional)]
     public static FieldInfo? FindField(PropertyInfo property)
     {
         const byte LoadThis = 0x02;
@@ -120,6 +120,7 @@ internal static class HiddenMembers
 
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(ICollection<>))]
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicMethods, typeof(ICollection<>))]
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Optional)]
     private static bool TryFill(object? collection, object? value)
     {
         if (collection is null or Array || value is not IEnumerable items)

@@ -9,7 +9,7 @@ namespace Quorate.Client;
 /// <summary>Derives the serializer options under which values are stored from those that the application gave.</summary>
 internal sealed class JsonContracts
 {
-    private const string OnlyWithReflection = "Only called where IsReflectionEnabledByDefault, which trimming turns off.";
+    private const string OnlyWithReflection = "Trimming removes the call, unless the application turns reflection back on.";
     private readonly Lazy<JsonSerializerOptions> _withoutFields;
     private readonly Lazy<JsonSerializerOptions> _strict;
 

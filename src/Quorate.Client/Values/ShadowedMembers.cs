@@ -7,11 +7,11 @@ using System.Text.Json.Serialization.Metadata;
 namespace Quorate.Client;
 
 /// <summary>Finds the members of base classes that a stored member hides with <see langword="new"/>. The serializer skips them.</summary>
-[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A member whose metadata was trimmed is not reported.")]
 internal static class ShadowedMembers
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A member whose metadata was trimmed is not reported.")]
     public static MemberInfo[] Find(JsonTypeInfo type)
     {
         var stored = type.Properties.Where(static p => p.Get is not null).Select(static p => p.AttributeProvider).OfType<MemberInfo>();

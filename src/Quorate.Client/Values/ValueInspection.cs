@@ -15,8 +15,6 @@ namespace Quorate.Client;
 /// Inspects the objects of a value while it is serialized. It refuses data that JSON would silently lose, and decides whether the value
 /// needs a trial round trip: the first time that a type occurs in it, and whenever the serializer may be unable to rebuild it.
 /// </summary>
-[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Optional)]
-[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Optional)]
 internal sealed class ValueInspection : IDisposable
 {
     private const string Optional = "A member whose metadata was trimmed is not reported.";
@@ -197,6 +195,7 @@ internal sealed class ValueInspection : IDisposable
     private static bool IsCollection(Type type, JsonSerializerOptions options) =>
         options.TryGetTypeInfo(type, out var info) && info.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary;
 
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Optional)]
     private static void CheckMembers(JsonTypeInfo type)
     {
         if (type.Type == typeof(StringBuilder) || type.Type == typeof(Regex))
@@ -217,6 +216,7 @@ internal sealed class ValueInspection : IDisposable
                 throw new NotSupportedException($"The field {type.Type.Name}.{member.Name} would not be stored. Make it a property.");
     }
 
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Optional)]
     private static MemberInfo? FindDataMember(Type collection)
     {
         const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.DeclaredOnly;
