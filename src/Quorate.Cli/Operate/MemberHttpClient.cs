@@ -32,12 +32,12 @@ internal static class MemberHttpClient
         return found.Status is { } status ? (status, found.Body) : throw new CommandException($"{found.Place}: {ErrorOf(found.Body)}", 1);
     }
 
-    /// <summary>Posts to each member in turn, following leader hints, until one succeeds. Otherwise throws the leader's error, or the last.</summary>
+    /// <summary>Posts to each member and to the leader that it names, until one succeeds. Throws the leader's error, or all.</summary>
     public static async Task PostToLeaderAsync(HttpTargets targets, string path)
     {
         var asked = new HashSet<HttpEndpoint>();
         var toAsk = new LinkedList<HttpEndpoint>(targets.Addresses);
-        var last = new CommandException("", 1);
+        var errors = new List<CommandException>();
         CommandException? ofLeader = null;
         while (toAsk.First is { Value: var given })
         {
@@ -52,24 +52,31 @@ internal static class MemberHttpClient
                 var (code, body) = await PostAsync(targets, place, path);
                 if (code == HttpStatusCode.OK)
                     return;
-                last = new($"{place}: {ErrorOf(body)}", 1) { ChangeFailure = FailureOf(body) };
+                errors.Add(new($"{place}: {ErrorOf(body)}", 1) { ChangeFailure = FailureOf(body) });
                 if (status is not null && status.Leader == status.Id)
-                    ofLeader = last;
+                    ofLeader = errors[^1];
                 if (LeaderOf(body) is { } leader)
                     toAsk.AddFirst(leader);
             }
-            catch (CommandException unreachable) when (toAsk.Count > 0 || ofLeader is not null)
+            catch (CommandException unreachable)
             {
-                last = unreachable; // try the next member
+                errors.Add(unreachable); // try the next member
             }
         }
-        throw ofLeader ?? last;
+        throw ofLeader ?? Combine(errors);
     }
+
+    /// <summary>Reports every member's error, so that an unreachable member does not hide why another one refused.</summary>
+    private static CommandException Combine(List<CommandException> errors) =>
+        new(string.Join("; ", errors.Select(static error => error.Message).Distinct()), errors.LastOrDefault()?.Code ?? 1)
+        {
+            ChangeFailure = errors.Select(static error => error.ChangeFailure).LastOrDefault(static failure => failure is not null),
+        };
 
     /// <summary>Returns the response of the first member that responds successfully.</summary>
     public static async Task<string> ReadAsync(HttpTargets targets, string path)
     {
-        string last = "";
+        var errors = new List<CommandException>();
         foreach (var given in targets.Addresses)
         {
             try
@@ -78,17 +85,18 @@ internal static class MemberHttpClient
                 var (code, body) = await SendAsync(targets, HttpMethod.Get, place, path, null);
                 if (code == HttpStatusCode.OK)
                     return body;
-                last =
+                string refusal =
                     code == HttpStatusCode.NotFound
                         ? $"{place}: {path} was not found: the member runs an older release, a standalone ring or a register group"
                         : $"{place}: {ErrorOf(body)}";
+                errors.Add(new(refusal, 1));
             }
             catch (CommandException unreachable)
             {
-                last = unreachable.Message; // try the next member
+                errors.Add(unreachable); // try the next member
             }
         }
-        throw new CommandException(last, 1);
+        throw Combine(errors);
     }
 
     /// <summary>Posts to every member, and returns each response and whether it succeeded.</summary>

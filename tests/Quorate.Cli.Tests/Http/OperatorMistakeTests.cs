@@ -1,3 +1,5 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Logging;
 using Quorate.Http.Overview;
 
 namespace Quorate.Cli.Tests.Http;
@@ -27,6 +29,31 @@ public sealed class OperatorMistakeTests
                 return s.QuorumLoss.Length > 0;
             });
             Assert.Matches("^the quorum is permanently lost: members 2, 3 .*quorate recover", status.Summary);
+        }
+    }
+
+    [Fact]
+    public async Task An_unreachable_member_does_not_hide_why_another_one_refused_a_change()
+    {
+        await using var cluster = await EmbeddedCluster.StartAsync(2);
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        await using var app = builder.Build();
+        app.Urls.Add("http://127.0.0.1:0");
+        app.MapQuorate(cluster[1], "");
+        await app.StartAsync();
+        await cluster[2].StopAsync();
+        await cluster.WaitForStatusAsync(1, static s => s is { Serving: false, Leader: 0 });
+        string running = new Uri(app.Urls.First()).Authority;
+        string stopped = $"127.0.0.1:{Ports.Free()}";
+
+        foreach (string addresses in new[] { $"{running},{stopped}", $"{stopped},{running}" })
+        {
+            var (code, _, error) = InProcessCommand.Run("members", "remove", "2", "--http", addresses);
+
+            Assert.Equal(1, code);
+            Assert.Matches($"{running}: .*leader", error);
+            Assert.Contains($"{stopped}: ", error);
         }
     }
 
