@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Runtime.InteropServices;
 using Quorate.Commands;
 
@@ -14,6 +15,8 @@ internal static class NativeBuild
 #endif
 
     public const string Alternatives = "the archive or image without \"-native\", or the .NET tool Quorate.Cli";
+
+    private const int MaxHexDigits = 16;
 
     /// <summary>Creates a command that accepts any arguments, and fails with a message that says where to get the real one.</summary>
     public static Command Missing(string name)
@@ -34,17 +37,20 @@ internal static class NativeBuild
             CheckHeapLimit(name, value);
     }
 
-    /// <summary>Refuses the spellings of a heap limit that .NET accepts, but that the native runtime silently ignores.</summary>
-    private static void CheckHeapLimit(string name, string value)
+    /// <summary>Refuses the spellings of a heap limit that the native runtime silently ignores.</summary>
+    internal static void CheckHeapLimit(string name, string value)
     {
         string wantedName = name.Replace("COMPlus_", "DOTNET_", StringComparison.Ordinal);
-        if (!wantedName.StartsWith("DOTNET_GCHeapHardLimit", StringComparison.Ordinal) || value.Length == 0)
+        bool isLimit =
+            wantedName.StartsWith("DOTNET_GCHeapHardLimit", StringComparison.Ordinal) || wantedName == "DOTNET_GCTotalPhysicalMemory";
+        if (!isLimit || value.Length == 0 || (name == wantedName && value.Length <= MaxHexDigits && value.All(char.IsAsciiHexDigit)))
             return;
-        string wantedValue = value.Replace("0x", "", StringComparison.OrdinalIgnoreCase).Trim();
-        if (name != wantedName || value != wantedValue)
-            throw new CommandException(
-                $"the native build cannot read {name}={value}; replace it with {wantedName}={wantedValue}, which is also hexadecimal"
-            );
+        string digits = value.Replace("0x", "", StringComparison.OrdinalIgnoreCase);
+        string example = name.EndsWith("Percent", StringComparison.Ordinal) ? "32 for 50%" : "20000000 for 512 MiB";
+        string advice = ulong.TryParse(digits, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out ulong limit)
+            ? $"{wantedName}={limit:X}, which is also hexadecimal"
+            : $"a hexadecimal number without a unit, such as {wantedName}={example}";
+        throw new CommandException($"the native build cannot read {name}={value}; replace it with {advice}");
     }
 
     /// <summary>Fails if OpenSSL is missing. The runtime would otherwise abort the process when it first needs the library.</summary>

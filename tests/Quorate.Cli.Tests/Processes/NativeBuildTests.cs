@@ -1,3 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
+using Quorate.Commands;
+
 namespace Quorate.Cli.Tests.Processes;
 
 /// <summary>Checks that the native build explains what it lacks, and that the ordinary build lacks none of it.</summary>
@@ -41,6 +44,34 @@ public sealed class NativeBuildTests
 
         Assert.Equal(TestedCommand.IsNative ? 2 : 0, code);
         Assert.Equal(TestedCommand.IsNative, error.Contains("with DOTNET_GCHeapHardLimit=10000000", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("DOTNET_GCHeapHardLimit", "512M", "20000000 for 512 MiB")]
+    [InlineData("DOTNET_GCHeapHardLimit", "0x", "20000000 for 512 MiB")]
+    [InlineData("DOTNET_GCHeapHardLimit", "00000000010000000", "with DOTNET_GCHeapHardLimit=10000000,")]
+    [InlineData("COMPlus_GCHeapHardLimit", "2GB", "20000000 for 512 MiB")]
+    [InlineData("DOTNET_GCHeapHardLimitPercent", "20%", "32 for 50%")]
+    [InlineData("DOTNET_GCTotalPhysicalMemory", "0x20000000", "with DOTNET_GCTotalPhysicalMemory=20000000,")]
+    public void The_refusal_of_an_unreadable_memory_limit_shows_a_valid_one(string name, string value, string advice) =>
+        Assert.Contains(advice, Assert.Throws<CommandException>(() => NativeBuild.CheckHeapLimit(name, value)).Message);
+
+    [Theory]
+    [InlineData("DOTNET_GCHeapHardLimit", "")]
+    [InlineData("DOTNET_GCHeapHardLimit", "00000000c0A00000")]
+    [InlineData("DOTNET_GCHeapHardLimitPercent", "4B")]
+    [InlineData("DOTNET_ROOT", "/usr/share/dotnet")]
+    public void Readable_limits_and_other_variables_are_accepted(string name, string value) => NativeBuild.CheckHeapLimit(name, value);
+
+    /// <summary>A suppression on a type would also hide the warnings of methods that are added later.</summary>
+    [Fact]
+    public void No_type_suppresses_a_trimming_warning_for_all_of_its_methods()
+    {
+        Type[] layers = [typeof(Program), typeof(Shell.QuorateMember), typeof(QuorateClient)];
+
+        Assert.DoesNotContain(layers.SelectMany(static layer => layer.Assembly.GetTypes()), static type =>
+            type.IsDefined(typeof(UnconditionalSuppressMessageAttribute), inherit: false)
+        );
     }
 
     [NeedsFact(Needs.Namespaces)]
