@@ -81,6 +81,9 @@ internal static class Limits
     /// <summary>Maximum payload bytes in one append message. A larger entry is sent alone.</summary>
     public const int MaxAppendBytes = 1024 * 1024;
 
+    /// <summary>Maximum size of a numbered write that a leader still logs while the disks are full (sessions.md §4.4).</summary>
+    public const int MaxFullDiskWriteBytes = 4 * 1024;
+
     /// <summary>Maximum payload bytes that a leader has proposed but not yet committed.</summary>
     public const long MaxUncommittedBytes = 64L * 1024 * 1024;
 

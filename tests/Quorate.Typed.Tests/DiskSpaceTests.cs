@@ -1,3 +1,5 @@
+using Quorate.Primitives.Tree;
+using Quorate.Typed.Tests.Support;
 using Quorate.Wire;
 
 namespace Quorate.Typed.Tests;
@@ -13,6 +15,46 @@ public class DiskSpaceTests
         foreach (var action in changes)
             new DataChange { Action = action, Key = [1] }.Write(arguments);
         return CapacityRules.NeedsDiskSpace(new ClientRequest(RequestPath.Command, kind, "a"u8, operation, arguments.Written));
+    }
+
+    private static void FillDisks(TypedCluster cluster) =>
+        cluster.Members.ForEach(static m => m.Member.Store.Journal.Ring.ReserveShort = true);
+
+    [Fact]
+    public void The_leader_refuses_a_large_write_that_was_numbered_before_its_member_learned_of_full_disks()
+    {
+        var cluster = new TypedCluster(members: 5);
+        var client = cluster.Connect(cluster.Follower);
+        var log = cluster.Leader.Member.Store.Journal.Partition(0);
+        long before = log.LiveBytes;
+        client.Change(1, "M", ("large", new string('x', 100_000)));
+        client.Change(2, "M", ("small", "x"));
+        client.Change(3, "M", [.. Enumerable.Range(0, 50).Select(static i => (new string('k', 100 + i), (string?)null))]);
+        FillDisks(cluster);
+
+        Assert.Equal(AnswerCode.NoRoom, client.AwaitAnswer(1));
+        Assert.Equal(AnswerCode.Done, client.AwaitAnswer(2));
+        Assert.Equal(AnswerCode.Done, client.AwaitAnswer(3));
+        Assert.InRange(log.LiveBytes - before, 1, 20_000);
+    }
+
+    [Theory]
+    [InlineData(5_000, true, TreeError.SystemError)]
+    [InlineData(100, true, TreeError.NoNode)]
+    [InlineData(5_000, false, TreeError.NoNode)]
+    public void Only_a_leader_refuses_a_large_numbered_ZooKeeper_write(int bytes, bool hasLeader, int error)
+    {
+        var cluster = new TypedCluster();
+        FillDisks(cluster);
+        cluster.Network.Until(() => !cluster.Leader.Member.Sessions.HasDiskSpace);
+        var (request, prepared, expected) = (new ByteWriter(), new ByteWriter(), new ByteWriter());
+        TreeRequests.Begin(request, []);
+        TreeRequests.SetData(request, "/missing"u8, new byte[bytes], dataIsNull: false, version: -1);
+
+        cluster.Leader.Machine.Prepare(new(1, 1, 0, 100_000, ClockMillis: hasLeader ? 1 : 0), request.Written, prepared);
+
+        TreeTransactions.Error(expected, TreeOp.SetData, error);
+        Assert.Equal(expected.Written.ToArray(), prepared.Written.ToArray());
     }
 
     [Fact]

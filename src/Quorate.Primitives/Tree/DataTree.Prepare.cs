@@ -13,6 +13,9 @@ internal sealed partial class DataTree
 
     public int PendingCount => _pending.Count;
 
+    /// <summary>Gets or sets the leader's check for disk space, for large writes that are already numbered (sessions.md §4.4).</summary>
+    public Func<bool>? HasDiskSpace { get; set; }
+
     public void Prepare(in PrepareContext context, ReadOnlySpan<byte> request, ByteWriter transaction)
     {
         int start = transaction.Length;
@@ -34,6 +37,7 @@ internal sealed partial class DataTree
         var op = (TreeOp)r.Byte();
         int error =
             r.Failed ? TreeError.Marshalling
+            : IsRefusedForDisk(requester, op, request.Length) ? TreeError.SystemError
             : op == TreeOp.Multi ? PrepareMulti(requester, ref r, transaction)
             : PrepareAlone(op, requester, ref r, transaction);
         if (error == 0 && transaction.Length - start > context.MaxBytes)
@@ -80,6 +84,13 @@ internal sealed partial class DataTree
         _pending.Clear();
         _preparedTo = 0;
     }
+
+    /// <summary>Only a leader may refuse. Without one, every member prepares the request and must get the same result.</summary>
+    private bool IsRefusedForDisk(in Requester requester, TreeOp op, int bytes) =>
+        bytes > Kernel.Limits.MaxFullDiskWriteBytes
+        && requester.Sweep.HasLeader
+        && op is not (TreeOp.Delete or TreeOp.DeleteContainer)
+        && HasDiskSpace?.Invoke() == false;
 
     private int PrepareAlone(TreeOp op, in Requester requester, ref ByteReader r, ByteWriter transaction)
     {

@@ -28,6 +28,7 @@ internal enum TreeOp : byte
 internal static class TreeError
 {
     public const int Ok = 0;
+    public const int SystemError = -1;
     public const int RuntimeInconsistency = -2;
     public const int Marshalling = -5;
     public const int Unimplemented = -6;

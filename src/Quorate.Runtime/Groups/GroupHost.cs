@@ -157,6 +157,8 @@ internal sealed partial class GroupHost
         _open.ActivateDue(now);
         CloseBroken(); // partitions that failed while input was read
         Reconcile(now);
+        KeepSpares(_member.Store.Journal);
+        KeepSpares(_member.Store.Mapped?.Journal);
         AnnounceDirectoryFormat();
         Primaries.NotifyReplicas(now, All);
         if (_member.Directories.Own.MayBegin)
@@ -181,6 +183,17 @@ internal sealed partial class GroupHost
         CloseBroken();
         _client.Poll(now);
         _open.ParkIdle();
+    }
+
+    /// <summary>
+    /// Makes a journal of small segments reserve space for all numbered writes. The leaders of its partitions propose independently, so no
+    /// leader's limit protects it (storage.md §3.1).
+    /// </summary>
+    private void KeepSpares(Journal? journal)
+    {
+        if (journal is not { Options.SegmentBytes: StorageOptions.SmallSegmentBytes, Partitions.Count: var partitions })
+            return;
+        journal.Ring.KeepSparesFor(partitions > 1 ? _member.Options.Windows.MaxNumberedBytes(_window.Members, partitions) : 0);
     }
 
     /// <summary>Announces that the directory's format includes groups. The first group waits for this.</summary>

@@ -3,7 +3,7 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Membership;
 
 /// <summary>
-/// Fits the members' write windows into half a journal segment (sessions.md §4.3). A numbered write can no longer be refused, so it goes
+/// Fits the members' write windows into half a journal segment (sessions.md §4.3). A small numbered write is not refused, so it goes
 /// into the first spare segment when the disk is full (storage.md §3.1).
 /// </summary>
 /// <param name="WindowBytes">The size of a full window.</param>
@@ -17,6 +17,13 @@ internal readonly record struct WindowCapacity(int WindowBytes, int MaxEntryByte
 
     /// <summary>Gets the bytes that the members divide among their windows.</summary>
     public int TotalBytes => Shrinks ? SegmentBytes / 2 : int.MaxValue;
+
+    /// <summary>Returns the most bytes that <see cref="Sessions.RequestWindow.Accepts"/> lets all members number together.</summary>
+    public long MaxNumberedBytes(int members, int partitions)
+    {
+        long windows = Math.Min((long)WindowBytes * members, TotalBytes);
+        return windows / 4 * 5 + windows / 64 * partitions + (long)MaxEntryBytes * members;
+    }
 
     /// <summary>Returns the minimum segment size at which this many members have full windows.</summary>
     public long MinSegmentBytes(int members) => 2L * WindowBytes * members;

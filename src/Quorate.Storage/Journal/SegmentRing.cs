@@ -20,6 +20,9 @@ internal sealed class SegmentRing(IDisk disk, StorageOptions options, IEventLog 
     public int UsedCount => _used.Count;
     public int SpareCount => _spares.Count;
 
+    /// <summary>Gets the number of spares to keep. New writes are refused while one of them cannot be created.</summary>
+    public int WantedSpares { get; private set; } = MinSpares;
+
     /// <summary>Gets the segment that is being written.</summary>
     public Segment Head => _used[^1];
 
@@ -29,7 +32,7 @@ internal sealed class SegmentRing(IDisk disk, StorageOptions options, IEventLog 
     /// <summary>
     /// Gets whether new writes must be refused, because a segment cannot be created or the reserve cannot grow (§3.1, §3.3).
     /// </summary>
-    public bool LowSpace => (_cannotCreate && _spares.Count < MinSpares) || ReserveShort;
+    public bool LowSpace => (_cannotCreate && _spares.Count < WantedSpares) || ReserveShort;
 
     /// <summary>
     /// Gets whether no segment can be created and the first spare is used up. A leader then prepares nothing (sessions.md §2.4).
@@ -44,13 +47,19 @@ internal sealed class SegmentRing(IDisk disk, StorageOptions options, IEventLog 
     public bool ReleasesSurplus { get; set; }
 
     /// <summary>Gets the time of the next attempt to create a segment, after one has failed.</summary>
-    public long RetryAt => _creating is null && _spares.Count < MinSpares && _cannotCreate ? _retryAt : Instant.Never;
+    public long RetryAt => _creating is null && _spares.Count < WantedSpares && _cannotCreate ? _retryAt : Instant.Never;
 
     /// <summary>Gets the last batch in the oldest segment.</summary>
     public ulong EndOfOldest => _used[0].LastBatch;
 
     /// <summary>Gets the bytes that were written after the oldest segment.</summary>
     public long BytesAfterOldest => _used.Count > 1 ? BytesWritten - _used[1].Before : 0;
+
+    /// <summary>
+    /// Keeps enough spares for the bytes that can still arrive once the disk is full. Any spare may leave the space of one batch unused,
+    /// and the last spare is reserved (§3.1).
+    /// </summary>
+    public void KeepSparesFor(long bytes) => WantedSpares = MinSpares + (int)(bytes / (options.SegmentBytes - options.MaxBatchBytes));
 
     public bool IsInOldest(ulong batch) => _used.Count > 1 && batch <= _used[0].LastBatch;
 
@@ -86,7 +95,7 @@ internal sealed class SegmentRing(IDisk disk, StorageOptions options, IEventLog 
     {
         for (int i = 0; i < _used.Count - 1; i++)
             _used[i].Length = (int)Math.Min(_used[i].Length, _used[i].File.Length); // a short one is deleted when it is freed
-        for (int i = _spares.Count - 1; i >= 0 && _spares.Count > MinSpares; i--)
+        for (int i = _spares.Count - 1; i >= 0 && _spares.Count > WantedSpares; i--)
         {
             if (_spares[i].File.Length >= _spares[i].Length)
                 continue;
@@ -174,7 +183,7 @@ internal sealed class SegmentRing(IDisk disk, StorageOptions options, IEventLog 
             Rules.Reached(Rule.SegmentFreed);
             _used.RemoveAt(0);
             bool isReusable = freed.Length == options.SegmentBytes && options.Level != StorageLevel.Memory;
-            if (isReusable && _spares.Count < (ReserveShort ? MinSpares : options.MaxSpares))
+            if (isReusable && _spares.Count < (ReserveShort ? WantedSpares : Math.Max(WantedSpares, options.MaxSpares)))
             {
                 freed.LastBatch = 0;
                 _spares.Insert(at, freed);
@@ -196,12 +205,12 @@ internal sealed class SegmentRing(IDisk disk, StorageOptions options, IEventLog 
     /// <summary>Deletes a surplus spare segment, or starts creating a missing one.</summary>
     public void Poll(Instant now)
     {
-        if ((ReserveShort || ReleasesSurplus) && _spares.Count > MinSpares && _spares[^1].Reads == 0)
+        if ((ReserveShort || ReleasesSurplus) && _spares.Count > WantedSpares && _spares[^1].Reads == 0)
         {
             Delete(_spares[^1]);
             _spares.RemoveAt(_spares.Count - 1);
         }
-        if (_creating is not null || _spares.Count >= MinSpares)
+        if (_creating is not null || _spares.Count >= WantedSpares)
             return;
         if (_cannotCreate && _retryAt == 0)
             _retryAt = now.Micros + RetryMicros;

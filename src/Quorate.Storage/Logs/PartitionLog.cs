@@ -213,6 +213,8 @@ internal sealed class PartitionLog : IEntrySource
     public bool SnapshotDue(long stateBytes, bool isEarly = false)
     {
         _journal.Snapshots?.SetStateBytes(Number, stateBytes);
+        if (LowSpace && Map.Last > NewestSnapshot.Index && _journal.Snapshots?.WouldShrink(Number, stateBytes) == true)
+            return true;
         return _retention.IsSnapshotDue(WrittenMark, stateBytes, isEarly);
     }
 

@@ -23,6 +23,9 @@ internal sealed class SnapshotFile(
     /// <summary>Gets the configuration in effect at its position.</summary>
     public ConfigurationAt? Configuration { get; init; }
 
+    /// <summary>Gets the size that the host had estimated for the state, or null if the file was received or recovered.</summary>
+    public long? StateBytes { get; init; }
+
     /// <inheritdoc cref="SnapshotWriter.Trailer"/>
     public byte[]? Trailer { get; init; }
 

@@ -34,6 +34,7 @@ internal abstract class SnapshotSink(SnapshotStore store, int partition, Snapsho
     internal bool Over { get; set; }
     internal long Total { get; private protected set; }
     internal long WrittenMark { get; init; }
+    internal long? StateBytes { get; init; }
 
     /// <summary>Gets an existing file that already covers this snapshot. If set, nothing is written and that file is reported.</summary>
     internal SnapshotFile? Existing { get; init; }

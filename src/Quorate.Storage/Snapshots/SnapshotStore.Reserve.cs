@@ -33,6 +33,10 @@ internal sealed partial class SnapshotStore
             _largestState = Math.Max(_largestState, b);
     }
 
+    /// <summary>Determines whether a new snapshot would release disk space, because a sixteenth of the data was deleted (§3.2).</summary>
+    internal bool WouldShrink(int partition, long stateBytes) =>
+        NewestFile(partition) is { } file && (file.StateBytes ?? file.Bytes) / 16 * 15 - Limits.BlockBytes > stateBytes;
+
     private long ReserveSlack => Math.Min(64L * 1024 * 1024, _options.SegmentBytes);
 
     private long ReserveNeeded
@@ -71,7 +75,8 @@ internal sealed partial class SnapshotStore
         if ((_reserve is null && _becoming is null && inUse) || (_reserveRetryAt != Instant.Never && now.Micros < _reserveRetryAt))
             return;
         // Grow in steps with some headroom, so that a growing state does not trigger an allocation with every write.
-        long step = Math.Max(ReserveSlack / 4, Limits.BlockBytes),
+        // Once that has failed, the headroom alone must not keep writes refused.
+        long step = _journal.Ring.ReserveShort ? Limits.BlockBytes : Math.Max(ReserveSlack / 4, Limits.BlockBytes),
             bytes = Math.Max(_reserveBytes, (ReserveNeeded + step) / step * step);
         _growing = new GrowReserveWork(_folder, _becoming, _reserve, bytes);
         _reserveRetryAt = Instant.Never;

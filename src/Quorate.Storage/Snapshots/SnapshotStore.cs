@@ -65,6 +65,7 @@ internal sealed partial class SnapshotStore
         {
             PartPath = StorePaths.Snapshot(_folder, partition, identity, installed: false) + StorePaths.Part,
             WrittenMark = log.WrittenMark,
+            StateBytes = _stateBytes.GetValueOrDefault(partition),
             Trailer = trailer ?? [],
             Existing = _files.Find(f =>
                 f.Partition == partition
@@ -407,6 +408,7 @@ internal sealed partial class SnapshotStore
         {
             Configuration = work.Check.Configuration,
             Trailer = work.Check.Trailer,
+            StateBytes = sink.StateBytes,
         };
         _files.Add(file);
         if (own)

@@ -9,6 +9,8 @@ namespace Quorate.Typed;
 /// </summary>
 internal static class CapacityRules
 {
+    private const string DisksFull = "the disks of the members are full";
+
     /// <summary>Checks a typed or gossip write before it takes effect or is numbered.</summary>
     /// <param name="sessions">The partition that would store it; the root for a gossip write.</param>
     /// <returns>The refusal, or <see langword="null"/> if there is space.</returns>
@@ -16,11 +18,16 @@ internal static class CapacityRules
     {
         bool isLogged = request.Path == RequestPath.Command;
         if (isLogged && !sessions.HasDiskSpace && NeedsDiskSpace(request))
-            return new(AnswerCode.NoRoom, "the disks of the members are full");
+            return new(AnswerCode.NoRoom, DisksFull);
         if (sessions.HasMemory && sessions.HasHeadroom)
             return null;
         return sessions.RefuseForMemory(Max(NeedOf(request), NeedOfRecords(request))) is { } full ? new(AnswerCode.NoRoom, full) : null;
     }
+
+    /// <summary>Repeats the check for disk space at the leader. A custom primitive's request passes, because it may delete data.</summary>
+    /// <returns>The reason for the refusal, or <see langword="null"/>.</returns>
+    public static string? CheckNumbered(in PrimitiveRequest command, ISessions sessions) =>
+        !sessions.HasDiskSpace && command.Kind != PrimitiveKind.Own && NeedsDiskSpace(ClientRequest.Of(command)) ? DisksFull : null;
 
     /// <summary>Checks whether a request is refused while the disks are full.</summary>
     public static bool NeedsDiskSpace(in ClientRequest request)

@@ -39,6 +39,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
     )
     {
         Tree = tree;
+        tree.HasDiskSpace = () => sessions.HasDiskSpace;
         _sessions = sessions;
         Options = options;
         _ensemble = ensemble;

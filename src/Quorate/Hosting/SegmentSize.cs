@@ -12,14 +12,15 @@ internal static class SegmentSize
         bool needsLarge = !WindowCapacity.ShrinksWith(options.Protocol) || options.EntryBytes > Limits.MaxEntryBytes;
         if (options.HasSegmentBytes || needsLarge || options.Storage == "memory")
             return options.SegmentBytes;
-        long? stored = LargestIn(Path.Join(Path.GetFullPath(options.Data), options.Storage));
-        bool isSmall = stored is null ? isEmbedded : stored == StorageOptions.SmallSegmentBytes;
+        long[] stored = LengthsIn(Path.Join(Path.GetFullPath(options.Data), options.Storage));
+        // Release 0.3.0 extends only the segments that it fills, and the disk may have no space to extend the others.
+        bool isSmall = stored.Length == 0 ? isEmbedded : stored.Contains(StorageOptions.SmallSegmentBytes);
         return isSmall ? StorageOptions.SmallSegmentBytes : options.SegmentBytes;
     }
 
     /// <summary>Keeps a size below the default, for an offline command that does not know the member's settings.</summary>
     public static StorageOptions KeepStored(StorageOptions options) =>
-        LargestIn(StorePaths.Root(options)) is { } stored
+        LengthsIn(StorePaths.Root(options)).DefaultIfEmpty().Max() is var stored
         && stored < options.SegmentBytes
         && stored >= StorageOptions.SmallSegmentBytes
         && stored % Limits.BlockBytes == 0
@@ -29,15 +30,15 @@ internal static class SegmentSize
             }
             : options;
 
-    /// <summary>Returns the length of the largest segment, or null if there is none. The store reports inaccessible folders.</summary>
-    private static long? LargestIn(string root)
+    /// <summary>Returns the lengths of the segments. The store reports inaccessible folders.</summary>
+    private static long[] LengthsIn(string root)
     {
         if (!Directory.Exists(root))
-            return null;
+            return [];
         try
         {
             var folders = new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 1 };
-            return new DirectoryInfo(root).EnumerateFiles("*" + StorePaths.SegmentSuffix, folders).Max(static file => (long?)file.Length);
+            return [.. new DirectoryInfo(root).EnumerateFiles("*" + StorePaths.SegmentSuffix, folders).Select(static file => file.Length)];
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

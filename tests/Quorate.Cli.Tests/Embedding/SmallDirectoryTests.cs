@@ -33,6 +33,19 @@ public sealed class SmallDirectoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public void A_directory_stays_small_after_an_older_release_extended_a_segment()
+    {
+        var options = Defaults();
+        string folder = Directory.CreateDirectory(Path.Join(options.Data, "disk", "0a")).FullName;
+        foreach (int size in new[] { 30, 18 })
+        {
+            using var file = File.Create(Path.Join(folder, $"{size}.segment"));
+            file.SetLength(size * MiB);
+        }
+        Assert.Equal(Small, SegmentSize.Choose(options, isEmbedded: true));
+    }
+
+    [Fact]
     public void A_new_directory_is_sized_by_protocol_and_request_limit()
     {
         Assert.All(["raft", "zab", "multi-paxos"], protocol => Assert.Equal(Small, SizeWith(o => o.Protocol = protocol)));

@@ -213,6 +213,72 @@ public class FullDiskTests
         Assert.Single(member.Sim.Paths, p => p.EndsWith(".snapshot", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Deleted_data_leaves_the_snapshot_of_a_full_disk(bool restarts)
+    {
+        var member = OpenWithSnapshotOnFullDisk(100_000);
+        if (restarts)
+            member.KillAndOpen();
+        member.AdvanceUntil(() => member.Log.LowSpace, "the snapshot has used up the reserve");
+        Assert.False(member.Log.SnapshotDue(100_000));
+
+        Assert.True(member.Log.SnapshotDue(10));
+
+        Assert.Equal(SnapshotEventKind.Stored, member.Snapshot(2, 1, "small").Kind);
+        member.Append(3, 1, "later");
+        Assert.False(member.Log.SnapshotDue(10));
+        member.AdvanceUntil(() => !member.Log.LowSpace, "writes are admitted again");
+    }
+
+    [Fact]
+    public void A_reserve_without_headroom_admits_writes()
+    {
+        var member = OpenWithSnapshotOnFullDisk(5_000);
+        member.AdvanceUntil(() => member.Log.LowSpace, "the reserve cannot regain its former size");
+        member.AdvanceUntil(() => !member.Log.LowSpace, "writes are admitted again");
+        Assert.True(member.Store.Snapshots.ReserveBytes >= member.Options.SegmentBytes + 5_000);
+    }
+
+    private static TestMember OpenWithSnapshotOnFullDisk(int stateBytes)
+    {
+        var member = new TestMember(StorageLevel.Disk, simulated: true);
+        member.Open();
+        member.Append(1, 1, "put", "delete");
+        member.Settle();
+        member.Sim!.Capacity = member.Sim.UsedBytes;
+        member.Log.SnapshotDue(stateBytes);
+        Assert.Equal(SnapshotEventKind.Stored, member.Snapshot(1, 1, new string('s', stateBytes)).Kind);
+        return member;
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(300_000, true)]
+    public void A_burst_fits_on_a_full_disk_if_spares_were_kept_for_it(int keptBytes, bool fits)
+    {
+        var member = new TestMember(StorageLevel.Disk, simulated: true);
+        member.Open();
+        member.Store.Journal.Ring.KeepSparesFor(keptBytes);
+        member.Settle();
+        member.Sim!.Capacity = member.Sim.UsedBytes;
+        long last = 0;
+        while (!member.Log.LowSpace)
+        {
+            member.Append(++last, 1, "entry");
+            member.Settle();
+        }
+
+        for (int i = 0; i < 50; i++)
+            member.Append(++last, 1, new string('b', 6_000));
+        var promise = member.Vote(9, 2);
+        member.Settle();
+
+        Assert.Equal(fits, member.Log.Durable == promise);
+        Assert.Equal(fits, !member.Log.FirstSpareUsedUp);
+    }
+
     [Fact]
     public void A_pinned_snapshot_stays_until_its_stream_is_done()
     {

@@ -47,6 +47,7 @@ internal static class ZnodeErrors
                     + "ZooKeeper identity, or sasl and x509 if the members enable them",
                 400
             ),
+            (TreeError.SystemError, _) => Unavailable("the disks of the members are full"),
             (TreeError.Marshalling, _) => TooLarge(path),
             _ => new($"the change of {path} failed with ZooKeeper error {error}", 400),
         };
