@@ -12,12 +12,17 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
 
     public override QuorateMapHistory<TKey, TValue> History => new ConnectedMapHistory<TKey, TValue>(rows, keys, range);
 
+    public PartitionClient Client => client;
+
     public DataRows Rows => rows;
 
     /// <summary>Gets what writes report about their keys. Variables and trees use this class too, and report nothing.</summary>
     public KeyFamily Family => rows.Kind == PrimitiveKind.Map ? keys.Family : default;
 
     // ---- Views
+
+    /// <summary>Gets the view for a read that follows the answer to a command. It shows that command's state or a later one.</summary>
+    public ConnectedMap<TKey, TValue> AfterCommand => field ??= new(client, rows.WithReads(ReadConsistency.Session), keys, range);
 
     /// <inheritdoc cref="DataRows.FailingFast"/>
     public ConnectedMap<TKey, TValue> FailingFast(TimeSpan timeout) => new(client, rows.FailingFast(timeout), keys, range);
@@ -124,13 +129,13 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         TKey key,
         Func<Entry<TKey, TValue>?, TValue> change,
         CancellationToken cancellationToken = default
-    ) => UpdateAsync(key, change, DataChange.KeepTtl, cancellationToken);
+    ) => new MapUpdate<TKey, TValue>(this, key, change, DataChange.KeepTtl).RunAsync(cancellationToken);
 
     public override Task<Entry<TKey, TValue>> UpdatePermanentAsync(
         TKey key,
         Func<Entry<TKey, TValue>?, TValue> change,
         CancellationToken cancellationToken = default
-    ) => UpdateAsync(key, change, TimesToLive.None, cancellationToken);
+    ) => new MapUpdate<TKey, TValue>(this, key, change, TimesToLive.None).RunAsync(cancellationToken);
 
     public override Task<bool> ExpireAfterAsync(TKey key, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
         SetTtlAsync(key, TimesToLive.Millis(timeToLive), version: null, cancellationToken);
@@ -278,7 +283,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     }
 
     /// <summary>Prepares a call that writes an entry.</summary>
-    private DataCall Begin(TKey key, TValue value, DataCondition condition, long version, long ttl)
+    public DataCall Begin(TKey key, TValue value, DataCondition condition, long version, long ttl)
     {
         var call = rows.Begin();
         int length = WriteEntry(call, key, value);
@@ -304,7 +309,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     }
 
     /// <summary>Recycles the call of a successful write, and returns the entry's version.</summary>
-    private long EndWrite(DataCall call)
+    public long EndWrite(DataCall call)
     {
         long version = call.Version;
         bool isListed = call is { Ticket: not null, Bytes.Length: > 0 }; // a transaction lists the parts that keep a time to live
@@ -348,7 +353,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         new(key, default!, version) { Decoded = ValueOf(key, value) };
 
     /// <summary>Decodes the current entry from a failed conditional write. Returns null if there is none.</summary>
-    private Entry<TKey, TValue>? ReadCurrentEntry(DataCall call, TKey key)
+    public Entry<TKey, TValue>? ReadCurrentEntry(DataCall call, TKey key)
     {
         var r = new ByteReader(call.Bytes.Written);
         r.Int32(); // the index of the failed change
@@ -360,7 +365,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         return exists ? new(key, ValueOf(key, value).Value, version) : null;
     }
 
-    private Decoded<TValue> ValueOf(TKey key, ReadOnlySpan<byte> value) => rows.Values.Read<TValue, TKey>(value, rows, "key", key);
+    public Decoded<TValue> ValueOf(TKey key, ReadOnlySpan<byte> value) => rows.Values.Read<TValue, TKey>(value, rows, "key", key);
 
     private Decoded<Entry<TKey, TValue>> ReadEntry(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
     {

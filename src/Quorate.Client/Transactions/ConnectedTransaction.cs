@@ -304,6 +304,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         if (await contention.TryReserveHotAsync(rows, key, name, cancellationToken).ConfigureAwait(false))
             view = rows.WithReads(ReadConsistency.Session); // as good as linearizable, because the reservation was a command of this read
         var (version, value) = TakeCarried(rows, name) ?? await FetchAsync(view, key, cancellationToken).ConfigureAwait(false);
+        contention.OnRead();
         lock (_gate)
         {
             var row = RowOf(rows, key);

@@ -1,27 +1,18 @@
 using Quorate.Client.Core;
-using Quorate.Wire;
 
 namespace Quorate.Client;
 
 /// <summary>
 /// Decides what one call of TransactAsync does between its attempts (transactions.md §6). It first waits for the
 /// transactions of its own client. After repeated conflicts it reserves the rows that it has used and waits for its turn among all clients,
-/// so that younger transactions cannot invalidate its next run.
+/// so that younger transactions cannot invalidate its next run. For a hot row, it does so before the first attempt.
 /// </summary>
-internal sealed partial class Contention(ReservationGate gate, LocalTurns turns)
+internal sealed class Contention(ReservationGate gate, LocalTurns turns)
 {
     internal const int MaxPauseMillis = 128;
 
-    /// <summary>The wait after which a transaction checks that new tickets still come after its own.</summary>
-    internal const long CompareTicketsMicros = 4_000_000;
-
-    /// <summary>
-    /// The attempts after which a transaction goes to the end of the queue. One that keeps failing, such as against writes outside
-    /// transactions, must not block the others for good.
-    /// </summary>
-    private const int AttemptsPerTicket = 3;
-
-    private static readonly TimeSpan s_cancellationDelay = TimeSpan.FromSeconds(5);
+    /// <summary>The longest time for which a callback may hold up writers before it is known to write the row itself.</summary>
+    internal static readonly TimeSpan MaxTrial = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock _turnGate = new();
     private LocalTurn? _turn;
@@ -30,28 +21,62 @@ internal sealed partial class Contention(ReservationGate gate, LocalTurns turns)
     private bool _locksRows;
     private long _commitBegan;
     private CommittedRow? _committed;
-    private ReservedRows? _rows;
-    private IReadOnlyList<TransactionShare> _reserved = [];
-    private Task? _reserving;
+    private Reservation? _reservation;
+    private HotTurn? _hot;
+    private ITimer? _trial;
+    private long? _readAt;
+    private bool _isSlow;
     private PrepareOrder? _order;
-    private int _ticketAttempts;
 
     public PrepareOrder Order => _order ??= new PrepareOrder();
 
     /// <summary>Gets whether this is a call of UpdateAsync. It never only reads, so it passes its turn on even if it fails.</summary>
     public bool IsUpdate { get; init; }
 
-    public bool CannotReserve { get; private set; }
+    public bool CannotReserve => _reservation is { IsRefused: true };
 
     public int Conflicts { get; private set; }
 
     public SlowCommit Renewals => field ??= new();
 
     /// <summary>Gets the transaction's position in the queue, or 0 if it has reserved nothing.</summary>
-    public long Ticket { get; private set; }
+    public long Ticket => _reservation?.Ticket ?? 0;
+
+    private Reservation Reservation => _reservation ??= new(gate, turns.Time);
+
+    /// <summary>Gets whether the first attempt has its turn among all clients.</summary>
+    private bool HoldsHotRow => Conflicts == 0 && _reservation is { IsHeld: true };
+
+    private bool KeepsTicket => HoldsHotRow && _hot is { ExpectsAnother: true } && Reservation.IsFresh;
 
     /// <summary>Gets the longest pause, in milliseconds, after this number of conflicts.</summary>
     internal static int PauseLimit(int conflicts) => Math.Min(1 << Math.Min(conflicts, 30), MaxPauseMillis);
+
+    /// <summary>
+    /// Runs a wait, but not beyond the timeout or the fence of a view. Returns false if one of them has ended it. The caller's next request
+    /// then reports the outage or the lost fence, if there is one.
+    /// </summary>
+    public static async ValueTask<bool> TryWaitAsync(DataRows view, Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
+    {
+        using var deadline = Deadline.After(view.Timeout);
+        using var any =
+            deadline is null && !view.IsFenced
+                ? null
+                : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, view.FenceEnded, deadline?.Token ?? default);
+        if (deadline is null && !cancellationToken.CanBeCanceled)
+            any?.CancelAfter(view.Client.Group.Owner.SessionTimeout); // a request with a token would outlast any outage
+        try
+        {
+            await wait(any?.Token ?? cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (OperationCanceledException) when (any is { IsCancellationRequested: true })
+        {
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding); // a fence ends on the client's own thread
+            cancellationToken.ThrowIfCancellationRequested();
+            return false;
+        }
+    }
 
     /// <summary>
     /// Waits before a read, if other transactions of the client queue for the row. A transaction waits only in its first attempt and only
@@ -67,7 +92,7 @@ internal sealed partial class Contention(ReservationGate gate, LocalTurns turns)
     }
 
     /// <summary>Queues for a row that another call of this client is known to use, before anything else is done.</summary>
-    public void JoinOrOpen(RowName row) => _turn = turns.JoinOrOpen([row], LocalTurns.UnknownMicros);
+    public void JoinOrOpen(RowName row) => _turn = turns.JoinOrOpen([row], LocalTurns.UnknownMicros, isEager: true);
 
     private Task JoinQueueAsync(ReadOnlySpan<RowName> rows, CancellationToken cancellationToken)
     {
@@ -78,6 +103,40 @@ internal sealed partial class Contention(ReservationGate gate, LocalTurns turns)
             foreach (var row in rows)
                 _turn ??= turns.TryJoin(row);
             return _turn?.Task.WaitAsync(cancellationToken) ?? Task.CompletedTask;
+        }
+    }
+
+    /// <summary>Reserves a row that is about to be read, if it is hot. Returns true if that took a command, which was answered.</summary>
+    public ValueTask<bool> TryReserveHotAsync(DataRows view, byte[] key, RowName name, CancellationToken cancellationToken)
+    {
+        if (turns.Hot.IsEmpty)
+            return new(false);
+        lock (_turnGate)
+        {
+            if (Conflicts > 0 || _hasEnded || _hot is not null || (_hot = turns.Hot.TryTake(name)) is null)
+                return new(false);
+            _turn ??= turns.JoinOrOpen([name], LocalTurns.UnknownMicros, isEager: true);
+            if (!_turn.Task.IsCompleted || _hot.TryClaim() is not { } kept)
+                return WaitForHotAsync(view, key, name, cancellationToken);
+            Reservation.Adopt(kept);
+            return new(false);
+        }
+    }
+
+    /// <summary>Records that a transaction's callback continues after a read. A turn that it has on trial now begins to run out.</summary>
+    public void OnRead()
+    {
+        lock (_turnGate)
+        {
+            _readAt = Ticket == 0 ? null : turns.Time.GetTimestamp();
+            if (_commitBegan != 0 || _hasEnded || !(HoldsHotRow || _turn is { HasLeft: false, Queue.IsEager: true }))
+                return;
+            _trial ??= turns.Time.CreateTimer(
+                static self => ((Contention)self!).OnTrialOverdue(),
+                this,
+                MaxTrial,
+                Timeout.InfiniteTimeSpan
+            );
         }
     }
 
@@ -94,7 +153,22 @@ internal sealed partial class Contention(ReservationGate gate, LocalTurns turns)
     }
 
     /// <summary>Records that the callback has returned and its commit begins.</summary>
-    public void OnCommitting(long? at = null) => _commitBegan = at ?? ClientClock.Micros();
+    public void OnCommitting(long? at = null)
+    {
+        lock (_turnGate)
+        {
+            _commitBegan = at ?? ClientClock.Micros();
+            _isSlow = _readAt is { } readAt && turns.Time.GetElapsedTime(readAt) >= MaxTrial;
+            TryEndTrial();
+        }
+    }
+
+    /// <summary>Sends the release of a hot row directly behind a commit in one partition, so that both share a round.</summary>
+    public void OnCommitSent()
+    {
+        if (HoldsHotRow && !KeepsTicket)
+            Reservation.SendRelease();
+    }
 
     /// <summary>Records which rows the transaction has committed. Their version is positive if it is known.</summary>
     public void OnCommitted(Dictionary<RowName, TransactedRow> rows, long version, int generation)
@@ -112,7 +186,7 @@ internal sealed partial class Contention(ReservationGate gate, LocalTurns turns)
     /// </summary>
     public async Task WaitAsync(KeyValuePair<RowName, TransactedRow>[] rows, bool isBusy, CancellationToken cancellationToken)
     {
-        if (_reserving is { IsCompleted: false } abandoned)
+        if (_reservation?.Abandoned is { } abandoned)
             await Task.WhenAny(abandoned).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (++Conflicts == 1 && TakeTurn(rows, isBusy && _locksRows) is { IsCompleted: false } turn)
         {
@@ -123,47 +197,20 @@ internal sealed partial class Contention(ReservationGate gate, LocalTurns turns)
             await Task.Delay(Random.Shared.Next(PauseLimit(Conflicts)) + 1, cancellationToken).ConfigureAwait(false);
         if (CannotReserve || (Conflicts == 1 && !isBusy && Ticket == 0))
             return;
-        _rows ??= new();
-        _rows.AreWritesExclusive |= isBusy && Ticket != 0;
-        if (_ticketAttempts == AttemptsPerTicket)
-            Release();
-        _ticketAttempts++;
-        foreach (var (name, row) in rows)
-            _rows.Add(name, row);
-        await ReserveOrGiveUpAsync(PassGateAsync(_rows, cancellationToken), cancellationToken).ConfigureAwait(false);
-    }
-
-    /// <summary>A transaction that has a ticket must not wait at the gate for a younger one, which waits for its reservations.</summary>
-    private Task PassGateAsync(ReservedRows rows, CancellationToken cancellationToken) =>
-        gate.PassAsync(Ticket == 0 ? rows.Names : [], () => ReserveAsync(rows.ToShares(), cancellationToken), cancellationToken);
-
-    private async Task ReserveOrGiveUpAsync(Task reserving, CancellationToken cancellationToken)
-    {
-        try
-        {
-            _reserving = reserving;
-            await _reserving.WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is QuorateException or InvalidOperationException)
-        {
-            // Older members and protocols without a leader refuse reservations. The transaction is correct without them, and its next
-            // attempt reports any failure that also affects it.
-            CannotReserve = true;
-            Release();
-        }
+        await Reservation.ReserveForRetryAsync(rows, isBusy, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Lets the next transactions run, however the call has ended.</summary>
     public void End()
     {
         lock (_turnGate)
+        {
             _hasEnded = true;
-        if (_reserving is { IsCompleted: false } canceled)
-            CrossPartitionTransactions.Observe(ReleaseAfterAsync(canceled));
-        else
-            Release();
-        if (_hotRow is { } unwritten && !_hasWritten && !IsUpdate)
-            turns.Hot.Exclude(unwritten);
+            TryEndTrial();
+        }
+        _reservation?.End();
+        if (_hot is not null && !_hasWritten && !IsUpdate)
+            turns.Hot.Exclude(_hot.Row);
         if (_turn is not null)
             turns.Leave(_turn, _hasWritten || IsUpdate, _committed);
     }
@@ -181,99 +228,46 @@ internal sealed partial class Contention(ReservationGate gate, LocalTurns turns)
         lock (_turnGate)
         {
             // After one slow callback has closed their queue, updates form a new one instead of all reserving the row.
-            bool mayJoin = _turn is null || (IsUpdate && Ticket == 0 && _turn.Queue.Current is null);
-            return mayJoin && changed.Length > 0 ? (_turn = turns.JoinOrOpen(changed, commitMicros)).Task : null;
+            bool mayJoin = _turn is null || ((IsUpdate || _turn.HasLeft) && Ticket == 0 && _turn.Queue.Current is null);
+            return mayJoin && changed.Length > 0 ? (_turn = turns.JoinOrOpen(changed, commitMicros, isEager: IsUpdate)).Task : null;
         }
     }
 
-    /// <summary>Gives up the reservations without waiting. They expire if this fails.</summary>
-    private void Release()
+    /// <summary>Gives up the first attempt's turns. If the callback does write the row, it queues again after its conflict.</summary>
+    private void OnTrialOverdue()
     {
-        SendRelease();
-        Ticket = 0;
-        _ticketAttempts = 0;
-        _rows?.Clear();
-    }
-
-    private void SendRelease()
-    {
-        if (Ticket != 0)
-            foreach (var share in _reserved)
-                SendRelease(share, Ticket);
-        _reserved = [];
-    }
-
-    private static void SendRelease(TransactionShare share, long ticket) =>
-        CrossPartitionTransactions.Observe(SendAsync(share, TransactionOperation.Release, ticket, default));
-
-    private async Task ReleaseAfterAsync(Task reserving)
-    {
-        await reserving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Release();
-    }
-
-    /// <summary>
-    /// Queues for the rows. A request that was sent may reserve them even if it is canceled, which would block the others until it expires.
-    /// Cancellation therefore takes effect only after a time, so that the answer can arrive and the release can follow it.
-    /// </summary>
-    private async Task ReserveAsync(List<TransactionShare> shares, CancellationToken cancellationToken)
-    {
-        using var late = new CancellationTokenSource();
-        using var delaying = cancellationToken.Register(() => late.CancelAfter(s_cancellationDelay));
-        await QueueAsync(shares, cancellationToken.CanBeCanceled ? late.Token : default).ConfigureAwait(false);
-    }
-
-    private async Task QueueAsync(List<TransactionShare> shares, CancellationToken cancellationToken)
-    {
-        _reserved = shares.Count < 2 ? shares : await TransactionShare.JoinAsync(shares, cancellationToken).ConfigureAwait(false);
-        bool isFirst = false;
-        if (Ticket == 0 && _reserved.Count > 0)
-            (isFirst, Ticket) = await SendAsync(_reserved[0], TransactionOperation.Reserve, 0, cancellationToken).ConfigureAwait(false);
-        if (!isFirst && Conflicts == 0 && await TryFollowAsync(cancellationToken).ConfigureAwait(false))
-            return;
-        for (var waiting = _reserved.Skip(isFirst ? 1 : 0); ; waiting = _reserved)
+        lock (_turnGate)
         {
-            bool[] areFirst = await Task.WhenAll(waiting.Select(s => TryWaitForTurnAsync(s, cancellationToken))).ConfigureAwait(false);
-            if (Array.TrueForAll(areFirst, static one => one))
+            if (!TryEndTrial())
                 return;
-            foreach (var issuer in _reserved) // the clocks of their leaders may differ
-                await TakeLowerTicketAsync(issuer, cancellationToken).ConfigureAwait(false);
+            if (HoldsHotRow)
+                Reservation.Release();
+            if (_hot is not null)
+                turns.Hot.Exclude(_hot.Row);
+            turns.Leave(_turn!, hasWritten: false);
         }
     }
 
-    /// <summary>The first command queues the transaction, and the second one waits at the member. Returns false after a long wait.</summary>
-    private async Task<bool> TryWaitForTurnAsync(TransactionShare share, CancellationToken token)
+    private bool TryEndTrial()
     {
-        long began = turns.Time.GetTimestamp();
-        while (!(await SendAsync(share, TransactionOperation.Reserve, Ticket, token, endsAfterWait: true).ConfigureAwait(false)).IsDone)
-            if (turns.Time.GetElapsedTime(began).TotalMicroseconds >= CompareTicketsMicros)
-                return false;
-        return true;
+        using var trial = _trial;
+        _trial = null;
+        return trial is not null;
     }
 
-    /// <summary>Takes a new ticket and keeps the lower one. If the leader's clock has gone back, all new tickets precede the old.</summary>
-    private async Task TakeLowerTicketAsync(TransactionShare issuer, CancellationToken cancellationToken)
+    private async ValueTask<bool> WaitForHotAsync(DataRows view, byte[] key, RowName name, CancellationToken cancellationToken)
     {
-        var (_, fresh) = await SendAsync(issuer, TransactionOperation.Reserve, 0, cancellationToken).ConfigureAwait(false);
-        foreach (var share in _reserved.Where(one => one == issuer || fresh < Ticket))
-            SendRelease(share, Math.Max(Ticket, fresh));
-        Ticket = Math.Min(Ticket, fresh);
+        return await TryWaitAsync(view, ReserveAsync, cancellationToken).ConfigureAwait(false) && HoldsHotRow;
+
+        Task ReserveAsync(CancellationToken token) => Reservation.ReserveFirstAsync(_turn!, view, key, name, token);
     }
 
-    private static async Task<(bool IsDone, long Ticket)> SendAsync(
-        TransactionShare share,
-        TransactionOperation operation,
-        long ticket,
-        CancellationToken cancellationToken,
-        bool endsAfterWait = false
-    )
+    /// <summary>Marks the only row that a quick transaction has read, if it needed a reservation to write that row.</summary>
+    private void MarkIfHot(Dictionary<RowName, TransactedRow> rows)
     {
-        var call = share.Begin();
-        call.EndsAfterWait = endsAfterWait;
-        share.WriteParts(call.Arguments);
-        call.Arguments.Int64(ticket);
-        string verb = operation == TransactionOperation.Reserve ? "reserve" : "release";
-        bool isDone = await call.Start((DataOperation)operation, verb, cancellationToken).ConfigureAwait(false);
-        return (isDone, call.EndWithNumber());
+        if (Ticket == 0 || _isSlow || (_hot is not null && !Reservation.HasFollowed))
+            return;
+        if (rows.Where(static row => row.Value.WasRead).Take(2).ToArray() is [{ Value.WrittenBy: not null } only])
+            turns.Hot.Add(only.Key, _hot?.AfterCommit(KeepsTicket ? Reservation.TryKeep() : null) ?? default);
     }
 }

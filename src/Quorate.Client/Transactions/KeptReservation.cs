@@ -4,14 +4,10 @@ namespace Quorate.Client;
 /// Holds the reservation of a hot row between two transactions of a client that follow each other at once (transactions.md §6). It is
 /// released if the second one does not claim it in time.
 /// </summary>
-/// <param name="Commits">The number of transactions that have committed under the ticket.</param>
 /// <param name="ReservedAt">The timestamp at which the ticket was received.</param>
-internal sealed record KeptReservation(TransactionShare Share, long Ticket, int Commits, long ReservedAt)
+internal sealed record KeptReservation(TransactionShare Share, long Ticket, long ReservedAt)
 {
-    /// <summary>The commits after which a client must queue again.</summary>
-    public const int MaxCommits = 4;
-
-    /// <summary>The longest pause between two transactions that share a ticket.</summary>
+    /// <summary>The longest pause after which a transaction counts as following at once.</summary>
     public static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(1);
 
     private ITimer? _timer;

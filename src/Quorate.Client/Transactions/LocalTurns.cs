@@ -34,7 +34,7 @@ internal sealed class LocalTurns(TimeProvider time)
 
     /// <summary>Joins the queue of one of the rows. If none has one, it opens a queue for all of them, and takes its first turn.</summary>
     /// <param name="commitMicros">The duration of the failed commit, which determines how long the turns of a new queue may take.</param>
-    public LocalTurn JoinOrOpen(RowName[] rows, long commitMicros)
+    public LocalTurn JoinOrOpen(RowName[] rows, long commitMicros, bool isEager = false)
     {
         lock (_gate)
         {
@@ -42,7 +42,7 @@ internal sealed class LocalTurns(TimeProvider time)
                 if (_queues.TryGetValue(row, out var open))
                     return open.Add(row);
             var longestTurn = TimeSpan.FromMicroseconds(Math.Clamp(RoundTripsPerTurn * commitMicros, MinTurnMicros, MaxTurnMicros));
-            var queue = new TurnQueue(rows, Time, longestTurn, OnOverdue);
+            var queue = new TurnQueue(rows, Time, longestTurn, OnOverdue) { IsEager = isEager };
             foreach (var row in rows)
                 _queues.Add(row, queue);
             var first = queue.Add(rows[0]);
@@ -123,6 +123,9 @@ internal sealed class TurnQueue : IDisposable
     }
 
     public RowName[] Rows { get; }
+
+    /// <summary>Gets whether an update or a hot row has opened the queue, so that a first attempt gets its turn only on trial.</summary>
+    public bool IsEager { get; init; }
 
     /// <summary>Gets the running turn, or <see langword="null"/> once the queue is closed.</summary>
     public LocalTurn? Current { get; private set; }

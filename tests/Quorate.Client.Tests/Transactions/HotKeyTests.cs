@@ -75,6 +75,78 @@ public sealed class HotKeyTests(KeyedMemberFixture member) : IClassFixture<Keyed
         }
     }
 
+    /// <summary>A pause of 2 ms does not end the first turn. One of 6 ms does, and the second turn makes up for it.</summary>
+    [Theory, InlineData(2, "rccccr", "rccccr"), InlineData(6, "rccr", "rccccccr")]
+    public async Task A_stall_does_not_reduce_the_share_of_a_client(int millis, string first, string second)
+    {
+        var client = Connect();
+        await QueueAsync(() => IncrementAsync(client, transacts: true));
+
+        Assert.Equal(first, await TakeTurnAsync(first, millis));
+        Assert.Equal(second, await TakeTurnAsync(second, 0));
+
+        async Task<string> TakeTurnAsync(string expected, int stallMillis)
+        {
+            var runs = new ConcurrentQueue<char>();
+            await QueueAsync(RepeatAsync, () => IncrementAsync(Connect(), transacts: true, () => runs.Enqueue('r')));
+            return string.Concat(runs);
+
+            async Task RepeatAsync()
+            {
+                for (int i = 0; i < expected.Count(static run => run == 'c'); i++)
+                {
+                    await IncrementAsync(client, transacts: true, () => runs.Enqueue('c'));
+                    _time.Advance(TimeSpan.FromMilliseconds(i == 1 ? stallMillis : 0));
+                }
+            }
+        }
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_slow_callback_on_a_hot_row_lets_writers_pass(bool writes)
+    {
+        var client = Connect();
+        var map = MapOf(client);
+        await QueueAsync(() => IncrementAsync(client, transacts: false));
+        int runs = 0;
+        int updates = 0;
+
+        await client.TransactAsync(
+            async (transaction, token) =>
+            {
+                int value = await transaction.GetValueOrDefaultAsync(map, "k", token);
+                if (writes)
+                    transaction.Set(map, "k", value + 1);
+                _time.Advance(Contention.MaxTrial);
+                if (++runs == 1)
+                    await IncrementAsync(client, transacts: false, () => updates++).WaitAsync(Wait.Timeout, token);
+            }
+        );
+
+        Assert.Equal((1, writes ? 4 : 3), (updates, await map.GetValueOrDefaultAsync("k")));
+    }
+
+    [Fact]
+    public async Task A_slow_reader_does_not_hold_up_the_queue_of_updates()
+    {
+        var client = Connect();
+        var map = MapOf(client);
+        Task? reading = null;
+
+        await InTurnAsync(map, () => reading = client.TransactAsync(ReadAsync));
+        await reading!;
+
+        Assert.Equal(3, await map.GetValueOrDefaultAsync("k"));
+
+        async Task ReadAsync(QuorateTransaction transaction, CancellationToken token)
+        {
+            if (await transaction.GetValueOrDefaultAsync(map, "k", token) != 2)
+                return;
+            _time.Advance(Contention.MaxTrial);
+            await IncrementAsync(client, transacts: false).WaitAsync(Wait.Timeout, token);
+        }
+    }
+
     [Fact]
     public async Task A_kept_reservation_is_released_if_no_transaction_follows()
     {

@@ -3,31 +3,34 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Transactions;
 
-/// <summary>Tests a transaction whose ticket is from the future, as it is after the leader's clock has gone back.</summary>
+/// <summary>Tests a transaction that later ones overtake, because the clocks that issue the tickets disagree.</summary>
 public sealed class OvertakenTicketTests(KeyedMemberFixture member) : IClassFixture<KeyedMemberFixture>
 {
     private const long FutureTicket = long.MaxValue - 1;
 
-    [Fact]
-    public async Task A_transaction_commits_although_lower_tickets_keep_arriving()
+    /// <summary>Either the own ticket is from before the clock went back, or the rivals' tickets are from a slower clock.</summary>
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_transaction_commits_although_lower_tickets_keep_arriving(bool isFromFuture)
     {
         var time = new FakeTimeProvider();
         await using var client = new ConnectedClient(new QuorateClientOptions { ConnectionString = member.Address }) { Turns = new(time) };
-        var map = (ConnectedMap<string, int>)client.GetMap<string, int>("overtaken");
+        var map = (ConnectedMap<string, int>)client.GetMap<string, int>($"overtaken-{isFromFuture}");
         byte[] key = map.FindKey("k")!;
         var name = RowName.Of(map.Rows, key);
         var rows = new ReservedRows();
         rows.Add(name, TransactedRow.Updated(map.Rows, key));
         var share = rows.ToShares()[0];
-        var kept = new KeptReservation(share, FutureTicket, 1, time.GetTimestamp());
-        kept.ReleaseUnlessClaimed(time, static (_, _) => { });
-        client.Turns.Hot.Add(name, kept);
-        await SendAsync(share, TransactionOperation.Reserve, FutureTicket - 1);
+        if (isFromFuture)
+        {
+            var kept = new KeptReservation(share, FutureTicket, time.GetTimestamp());
+            kept.ReleaseUnlessClaimed(time, static (_, _) => { });
+            client.Turns.Hot.Add(name, new(kept, 1, WasPrompt: false));
+        }
+        long rival = isFromFuture ? FutureTicket - 1 : DateTimeOffset.UtcNow.AddHours(-1).ToUnixTimeMilliseconds() << 20;
+        await SendAsync(share, TransactionOperation.Reserve, rival);
 
-        var committing = client
-            .TransactAsync(async (tx, token) => tx.Set(map, "k", await tx.GetValueOrDefaultAsync(map, "k", token) + 1))
-            .WaitAsync(Wait.Timeout);
-        for (long rival = FutureTicket - 1; !committing.IsCompleted; rival--)
+        var committing = map.UpdateAsync("k", static old => (old?.Value ?? 0) + 1).WaitAsync(Wait.Timeout);
+        for (; !committing.IsCompleted; rival--)
         {
             await SendAsync(share, TransactionOperation.Reserve, rival - 1);
             await SendAsync(share, TransactionOperation.Release, rival);

@@ -44,7 +44,7 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
             bool wasHot = _isHot;
             foreach (var step in wasHot && _ticket == 0 ? ReserveFirst() : [])
                 yield return step;
-            bool keeps = _isHot && _ticket != 0 && ++_keptCommits < Client.KeptReservation.MaxCommits && !_mustRenew();
+            bool keeps = _isHot && _ticket != 0 && ++_keptCommits < Client.HotTurn.CommitsPerTurn && !_mustRenew();
             _releasesWithCommit = _ticket != 0 && !keeps;
             for (int conflicts = 0; ; conflicts++)
             {
@@ -82,7 +82,7 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
         if (!_isHot)
             yield break;
         Waits++;
-        _mustRenew = caller.Pause(Client.Contention.RenewAfterMicros);
+        _mustRenew = caller.Pause(Client.Reservation.RenewAfterMicros);
         var waiting = Send(ledger.Partitions[0], TransactionOperation.Reserve);
         waiting.EndsAfterWait = true;
         yield return waiting.IsOver;
@@ -103,7 +103,7 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
             if (!first.IsDone)
                 Waits++;
         }
-        var mustCompare = caller.Pause(Client.Contention.CompareTicketsMicros);
+        var mustCompare = caller.Pause(Client.Reservation.CompareTicketsMicros);
         for (var waiting = ledger.Partitions.ToList(); waiting.Count > 0; )
         {
             var results = waiting.ConvertAll(partition => Send(partition, TransactionOperation.Reserve));
@@ -120,7 +120,7 @@ internal sealed class Contender(ScriptedCaller caller, Ledger ledger, long think
             foreach (var step in ledger.Partitions.SelectMany(TakeLowerTicket))
                 yield return step;
             waiting = [.. ledger.Partitions];
-            mustCompare = caller.Pause(Client.Contention.CompareTicketsMicros);
+            mustCompare = caller.Pause(Client.Reservation.CompareTicketsMicros);
         }
     }
 
