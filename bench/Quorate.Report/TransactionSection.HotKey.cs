@@ -11,7 +11,8 @@ internal sealed partial class TransactionSection
             "Contention",
             """
             Each caller repeatedly reads the same number and writes its successor. All clients run in one process. The last column divides
-            the commits of the slowest caller by the average.
+            the commits of the slowest caller by the average. It comes from one longer run, because a client has so few turns in a round
+            that the last one alone changes its share by several percent.
             """
         );
         run.Page.Table("load", "commits per second", "relative to one caller", "log commands per commit", "smallest share");
@@ -47,12 +48,15 @@ internal sealed partial class TransactionSection
                 Page.Spread(rates[i]),
                 loads[i].Baseline == i ? "" : Page.Ratio(rates[i], rates[loads[i].Baseline]),
                 Page.Number(rounds[i].Average(static one => one.Commands)),
-                Page.Number(rounds[i].Min(static one => one.Share))
+                Page.Number(await SmallestShareAsync(loads[i].Callers, loads[i].Commit))
             );
 
         // The single caller uses all members, as the contending clients do, because a commit is faster at the leader.
         QuorateClient AtNextMember() => clients[next++ / 100 % 3];
     }
+
+    private async Task<double> SmallestShareAsync(int callers, Func<int, Task> commit) =>
+        callers == 1 ? 1 : (await ContendAsync(callers, commit, run.Size(10, 0.05))).Share;
 
     private static Task UpdateAsync(QuorateClient client) => MapOf(client).UpdateAsync("key", static old => old!.Value + 1);
 
