@@ -4,7 +4,7 @@ namespace Quorate.Client;
 /// Holds the reservation of a hot row between two transactions of a client that follow each other at once (transactions.md §6). It is
 /// released if the second one does not claim it in time.
 /// </summary>
-/// <param name="ReservedAt">The timestamp at which the ticket was received.</param>
+/// <param name="ReservedAt">The timestamp at which the row was reserved or renewed.</param>
 internal sealed record KeptReservation(TransactionShare Share, long Ticket, long ReservedAt)
 {
     /// <summary>The longest pause after which a transaction counts as following at once.</summary>

@@ -21,7 +21,7 @@ internal sealed class Reservation(ReservationGate gate, TimeProvider time)
     /// The number of waits after which a transaction assumes that later ones overtake it. In an orderly queue, a wait ends only when the
     /// turn has come, or when the reservation just ahead has expired or been given up.
     /// </summary>
-    private const int MaxWaits = 32;
+    private const int MaxWaits = 16;
 
     private static readonly TimeSpan s_cancellationDelay = TimeSpan.FromSeconds(5);
 
@@ -168,8 +168,14 @@ internal sealed class Reservation(ReservationGate gate, TimeProvider time)
             (isFirst, Ticket) = await SendAsync(_reserved[0], TransactionOperation.Reserve, 0, cancellationToken).ConfigureAwait(false);
         if (!isFirst && _ticketAttempts == 0 && await TryFollowAsync(cancellationToken).ConfigureAwait(false))
             return;
-        _waits = 0;
-        for (var waiting = _reserved.Skip(isFirst ? 1 : 0); ; waiting = _reserved)
+        await WaitForAllAsync(_reserved.Skip(isFirst ? 1 : 0), cancellationToken).ConfigureAwait(false);
+        if (HasFollowed)
+            _followedAt = time.GetTimestamp(); // the last command has renewed the reservation
+    }
+
+    private async Task WaitForAllAsync(IEnumerable<TransactionShare> waiting, CancellationToken cancellationToken)
+    {
+        for (_waits = 0; ; waiting = _reserved)
         {
             bool[] areFirst = await Task.WhenAll(waiting.Select(s => TryWaitForTurnAsync(s, cancellationToken))).ConfigureAwait(false);
             if (Array.TrueForAll(areFirst, static one => one))
@@ -193,7 +199,7 @@ internal sealed class Reservation(ReservationGate gate, TimeProvider time)
         return IsFresh;
     }
 
-    /// <summary>The first command queues the transaction, and the second one waits at the member. Returns false after a long wait.</summary>
+    /// <summary>The first command queues the transaction, and the second waits at the member. Returns false after a long wait.</summary>
     private async Task<bool> TryWaitForTurnAsync(TransactionShare share, CancellationToken token)
     {
         long began = time.GetTimestamp();

@@ -56,17 +56,23 @@ public sealed class HotKeyTests(KeyedMemberFixture member) : IClassFixture<Keyed
         }
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task A_client_without_pauses_commits_four_times_per_turn(bool transacts)
+    [Theory, InlineData(false, 0), InlineData(true, 0), InlineData(true, 600)]
+    public async Task A_client_without_pauses_commits_four_times_per_turn(bool transacts, int waitMillis)
     {
         var (client, rival) = (Connect(), Connect());
         await QueueAsync(() => IncrementAsync(client, transacts));
         var runs = new ConcurrentQueue<char>();
 
-        await QueueAsync(RepeatAsync, () => IncrementAsync(rival, transacts, () => runs.Enqueue('r')));
+        await QueueAsync(RepeatAsync, () => IncrementAsync(rival, transacts, () => runs.Enqueue('r')), WaitInQueueAsync);
 
         Assert.Equal("rccccrc", string.Concat(runs)); // the rival's first run is refused
         Assert.Equal(7, await MapOf(client).GetValueOrDefaultAsync("k"));
+
+        Task WaitInQueueAsync()
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(waitMillis));
+            return Task.CompletedTask;
+        }
 
         async Task RepeatAsync()
         {
