@@ -66,7 +66,7 @@ internal sealed class MapConfigurationProvider(MapConfigurationSource source) : 
         {
             _client.Log.Log(
                 LogEvent.ClientWork,
-                3,
+                Severity.Error,
                 $"The application runs without the settings in {this} until it can be read. {missing.Message}"
             );
         }

@@ -60,7 +60,7 @@ public static class QuorateConfigurationExtensions
             + "such as \"10.0.0.1:2181,10.0.0.2:2181\", in a configuration source that is added before AddQuorate.";
         if (!optional)
             throw new QuorateConfigurationException(error);
-        new ClientLog(options.LoggerFactory).Log(LogEvent.ClientWork, 3, error);
+        new ClientLog(options.LoggerFactory).Log(LogEvent.ClientWork, Severity.Error, error);
         return builder.Add(new MapSettings(map));
     }
 

@@ -374,7 +374,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         catch (Exception no) when (no is DiskException or StorageRefusal)
         {
             _forcedStop = new ForcedStop(StopReason.DiskFailed, no.Message, no as DiskException);
-            Notes.Log(LogEvent.DiskFailed, 3, $"the identity file could not be written: {no.Message}; this member stops");
+            Notes.Log(LogEvent.DiskFailed, Severity.Error, $"the identity file could not be written: {no.Message}; this member stops");
             return false;
         }
     }

@@ -18,7 +18,7 @@ internal abstract class BackgroundFile(IDisk disk, string folder, string path, u
     private protected abstract string? Consequence { get; }
 
     /// <summary>Gets the log level of a failed write.</summary>
-    private protected virtual int FailureLevel => 2;
+    private protected virtual Severity FailureLevel => Severity.Warning;
 
     /// <summary>Reads the file with blocking calls, so it is for start-up only.</summary>
     public void Load()
@@ -38,7 +38,7 @@ internal abstract class BackgroundFile(IDisk disk, string folder, string path, u
             problem = failure.Message;
         }
         if (Consequence is not null)
-            eventLog.Log(LogEvent.Damage, 2, $"{path} cannot be read: {problem}. {Consequence}");
+            eventLog.Log(LogEvent.Damage, Severity.Warning, $"{path} cannot be read: {problem}. {Consequence}");
     }
 
     /// <summary>Makes the next poll write the file.</summary>

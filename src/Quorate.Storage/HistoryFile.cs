@@ -168,7 +168,7 @@ internal sealed class HistoryFile
             isDurable ? "This member may not notice a conflicting history until it has applied its log again" : null;
 
         /// <summary>Gets the debug level, because the file is written often, and the journal reports a full or failing disk.</summary>
-        private protected override int FailureLevel => 0;
+        private protected override Severity FailureLevel => Severity.Debug;
 
         private protected override DiskWork CreateWrite(string file, byte[] bytes) =>
             isDurable ? base.CreateWrite(file, bytes) : new OverwriteWork(file, bytes);

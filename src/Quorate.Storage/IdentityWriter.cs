@@ -85,6 +85,6 @@ internal sealed class IdentityWriter(IDisk disk, string path, IdentityFile ident
     private void Fail(DiskException failure)
     {
         Failed = failure;
-        eventLog.Log(LogEvent.DiskFailed, 3, $"the identity file could not be written: {failure.Message}; this member stops");
+        eventLog.Log(LogEvent.DiskFailed, Severity.Error, $"the identity file could not be written: {failure.Message}; this member stops");
     }
 }

@@ -95,7 +95,11 @@ internal sealed partial class MemberStore
             return true;
         }
         _assignmentsAt = _now.Micros + AssignmentRetryMicros;
-        _eventLog.Log(LogEvent.DiskFailed, 2, $"{StorePaths.Assignments(Folder)} could not be written: {failure.Message}; retrying");
+        _eventLog.Log(
+            LogEvent.DiskFailed,
+            Severity.Warning,
+            $"{StorePaths.Assignments(Folder)} could not be written: {failure.Message}; retrying"
+        );
         return true;
     }
 }

@@ -55,7 +55,7 @@ internal sealed partial class MemberStore
         {
             _eventLog.Log(
                 LogEvent.Damage,
-                3,
+                Severity.Error,
                 "this member's data at storage level 'mapped' was written by an earlier build, and will be " + "restored from other members"
             );
             foreach (string file in MappedFiles(_disk, _root, ""))
@@ -84,7 +84,7 @@ internal sealed partial class MemberStore
         {
             _eventLog.Log(
                 LogEvent.Damage,
-                3,
+                Severity.Error,
                 "this member's data at storage level 'mapped' is lost, and will be restored from " + $"other members: {refusal.Message}"
             );
             return false;

@@ -118,7 +118,7 @@ internal sealed partial class MemberStore : IDisposable
             {
                 string? otherLevel = fresh && options.DerivedIdentity is null ? DescribeOtherLevel(given, options) : null;
                 if (otherLevel is not null)
-                    eventLog.Log(LogEvent.DataDirectory, 2, otherLevel);
+                    eventLog.Log(LogEvent.DataDirectory, Severity.Warning, otherLevel);
                 var store = Recover(disk, root, held, options, identity, source, eventLog, fresh);
                 store.OtherLevel = otherLevel;
                 return store;
@@ -243,7 +243,11 @@ internal sealed partial class MemberStore : IDisposable
                 continue;
             foreach (string file in MappedFiles(_disk, _root, name).Concat(files))
                 _disk.Submit(DiskQueue.Background, new RemoveFileWork(file, null)); // deleting large files must not delay clients
-            _eventLog.Log(LogEvent.DataDirectory, 1, $"the old journal in {folder} is no longer needed: removing its {files.Length} files");
+            _eventLog.Log(
+                LogEvent.DataDirectory,
+                Severity.Info,
+                $"the old journal in {folder} is no longer needed: removing its {files.Length} files"
+            );
         }
     }
 
@@ -263,7 +267,11 @@ internal sealed partial class MemberStore : IDisposable
             if (work is PreallocationWork { DeviceFailure: { } failure })
             {
                 _preallocationFailure = failure;
-                _eventLog.Log(LogEvent.DiskFailed, 3, $"a preallocated file could not be written: {failure.Message}; this member stops");
+                _eventLog.Log(
+                    LogEvent.DiskFailed,
+                    Severity.Error,
+                    $"a preallocated file could not be written: {failure.Message}; this member stops"
+                );
             }
             if (
                 !ForwardToMapped(work)
@@ -376,7 +384,7 @@ internal sealed partial class MemberStore : IDisposable
             return Recover(disk, root, held, options, identity, source, eventLog, fresh: true, assignments);
         }
         foreach (string warning in recovery.Warnings)
-            eventLog.Log(LogEvent.Damage, 2, warning);
+            eventLog.Log(LogEvent.Damage, Severity.Warning, warning);
         var journal = new Journal(disk, options, eventLog, folder, identity.Key)
         {
             Directory = identity.Directory,
@@ -404,7 +412,7 @@ internal sealed partial class MemberStore : IDisposable
             throw SoleVoterError(recovery.Damage[0]);
         }
         foreach (var d in recovery.Damage)
-            eventLog.Log(LogEvent.Damage, 3, d.ToString());
+            eventLog.Log(LogEvent.Damage, Severity.Error, d.ToString());
         journal.WriteOpening(opening);
         identity.MarkBegun();
         journal.Partition(0);
@@ -457,10 +465,10 @@ internal sealed partial class MemberStore : IDisposable
             );
         }
         foreach (var d in lost)
-            eventLog.Log(LogEvent.Damage, 3, d.ToString());
+            eventLog.Log(LogEvent.Damage, Severity.Error, d.ToString());
         eventLog.Log(
             LogEvent.Damage,
-            3,
+            Severity.Error,
             $"the journal lost data {(options.HasUnreplicatedRecords ? "that no other member has" : "of unknown content")}: "
                 + "this member generates a new directory id and rejoins as a learner; its old files are kept until it has caught up"
         );

@@ -7,10 +7,10 @@ internal sealed class DeduplicatingLog(IEventLog eventLog)
     private readonly List<(string About, string What)> _logged = [];
 
     /// <summary>Logs a refusal once. <paramref name="what"/> is compared, so it must not vary between attempts.</summary>
-    public bool Log(int level, string about, string what) => Log(LogEvent.MemberRefused, level, about, what, $"{about}: {what}");
+    public bool Log(Severity level, string about, string what) => Log(LogEvent.MemberRefused, level, about, what, $"{about}: {what}");
 
     /// <summary>Logs <paramref name="line"/> unless the same problem was logged before.</summary>
-    public bool Log(LogEvent kind, int level, string about, string what, string line)
+    public bool Log(LogEvent kind, Severity level, string about, string what, string line)
     {
         if (_logged.Contains((about, what)))
             return false;

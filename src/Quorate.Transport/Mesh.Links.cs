@@ -15,7 +15,7 @@ internal sealed partial class Mesh
         }
         catch (NetworkException refused)
         {
-            _eventLog.Log(2, peer.Name, refused.Message);
+            _eventLog.Log(Severity.Warning, peer.Name, refused.Message);
             peer.SetDownReason(refused.Reason);
             link.Stage = LinkStage.Closed;
             peer.Out = null;
@@ -123,7 +123,7 @@ internal sealed partial class Mesh
     private void Refused(string about, string reason)
     {
         Refusals++;
-        _eventLog.Log(2, about, reason);
+        _eventLog.Log(Severity.Warning, about, reason);
     }
 
     private void Disconnect(Peer peer)
@@ -315,7 +315,7 @@ internal sealed partial class Mesh
     {
         if (complaint is not null)
         {
-            _eventLog.Log(2, link.Peer.Name, complaint);
+            _eventLog.Log(Severity.Warning, link.Peer.Name, complaint);
             link.Peer.SetDownReason(CloseReason.Other(complaint));
         }
         DropOutgoing(link.Peer);
@@ -359,7 +359,7 @@ internal sealed partial class Mesh
     private void BreakIncoming(IncomingLink link, string? complaint)
     {
         if (complaint != null)
-            _eventLog.Log(2, link.Peer?.Name ?? link.Host, complaint);
+            _eventLog.Log(Severity.Warning, link.Peer?.Name ?? link.Host, complaint);
         if (link.Peer == null)
         {
             Forget(link);

@@ -21,7 +21,7 @@ internal sealed class OutageLog(DeduplicatingLog eventLog, IMeshHandler handler)
                 : peer.LoggedGone ? "is still gone"
                 : "is gone";
             string line = $"{peer.Name} ({peer.DownAddress}) {what}: {peer.DownReason}{Suffix(attendance)}";
-            if (eventLog.Log(LogEvent.MemberGone, 2, peer.Name, $"{peer.DownAddress}: {peer.DownReason}", line))
+            if (eventLog.Log(LogEvent.MemberGone, Severity.Warning, peer.Name, $"{peer.DownAddress}: {peer.DownReason}", line))
                 peer.LoggedGone = true;
         }
         return Instant.Never;
@@ -34,7 +34,7 @@ internal sealed class OutageLog(DeduplicatingLog eventLog, IMeshHandler handler)
             string what = peer.WasUp ? $"is back after {(now - peer.DownAt + 500_000) / 1_000_000} s" : "is now reachable";
             eventLog.Log(
                 LogEvent.MemberLinked,
-                1,
+                Severity.Info,
                 peer.Name,
                 what,
                 $"{peer.Name} ({peer.Address}) {what}{Suffix(handler.DescribeQuorum(peer.Id))}"

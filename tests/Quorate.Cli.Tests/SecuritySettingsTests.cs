@@ -27,7 +27,7 @@ public sealed partial class SecuritySettingsTests : IDisposable
         var options = ServeSettings.Read(Config($$"""{ "{{name}}": "hunter" }"""), [new(setting.EnvironmentName, "")], [], []);
         Assert.Equal("hunter", setting.Get(options));
         var notice = Assert.Single(options.Notices);
-        Assert.Equal((2, !setting.IsSecret), (notice.Level, notice.Text.Contains("hunter", StringComparison.Ordinal)));
+        Assert.Equal((Severity.Warning, !setting.IsSecret), (notice.Level, notice.Text.Contains("hunter", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -176,7 +176,7 @@ public sealed partial class SecuritySettingsTests : IDisposable
 
     private static QuorateOptions Read(params string[] sets) => ServeSettings.Read(null, [], sets, []);
 
-    private static string Warning(QuorateOptions options) => Assert.Single(options.Notices, static n => n.Level == 2).Text;
+    private static string Warning(QuorateOptions options) => Assert.Single(options.Notices, static n => n.Level == Severity.Warning).Text;
 
     private string Config(string json)
     {

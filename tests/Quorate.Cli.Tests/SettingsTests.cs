@@ -324,7 +324,7 @@ public class SettingsTests
             ],
             NoticesOf(options)
         );
-        Assert.All(options.Notices, n => Assert.Equal(2, n.Level));
+        Assert.All(options.Notices, n => Assert.Equal(Severity.Warning, n.Level));
     }
 
     /// <summary>Settings that are copied from a ZooKeeper configuration must not keep a member from starting.</summary>
@@ -346,7 +346,7 @@ public class SettingsTests
         var notice = Assert.Single(options.Notices);
         Assert.Equal(
             (
-                1,
+                Severity.Info,
                 "initLimit, syncLimit, autopurge.purgeInterval, admin.idleTimeout, zookeeper.snapCount: "
                     + "these ZooKeeper settings have no effect in Quorate"
             ),
@@ -354,7 +354,7 @@ public class SettingsTests
         );
         Assert.All(
             Read(sets: ["secureClientPort=2281", "ssl.keyStore.location=/k", "authProvider.1=x", "enforce.auth.enabled=true"]).Notices,
-            n => Assert.Equal(2, n.Level)
+            n => Assert.Equal(Severity.Warning, n.Level)
         );
         foreach (string name in ZooKeeperSettings.All)
             Assert.True(Settings.Find(name) is not null || Read(sets: [name + "=1"]).Notices.Count == 1, name);

@@ -25,11 +25,11 @@ public partial class CoreLogMessagesTests
     )]
     [InlineData("stands aside: its key is another one", 0, 0, 0, "this member is not participating: its key is another one")]
     public void An_event_for_operators_becomes_a_sentence(string fact, long a, long b, long c, string line) =>
-        Assert.Equal(line, CoreLogMessages.Of(2, fact, a, b, c).Text);
+        Assert.Equal(line, CoreLogMessages.Of(Severity.Warning, fact, a, b, c).Text);
 
     [Fact]
     public void An_event_for_traces_is_followed_by_its_numbers() =>
-        Assert.Equal((LogEvent.Protocol, "leader in term 5"), CoreLogMessages.Of(0, "leader in term", 5, 0, 0));
+        Assert.Equal((LogEvent.Protocol, "leader in term 5"), CoreLogMessages.Of(Severity.Debug, "leader in term", 5, 0, 0));
 
     [Fact]
     public void Every_event_for_operators_in_the_cores_has_a_sentence()
@@ -46,7 +46,7 @@ public partial class CoreLogMessagesTests
             if (fact.StartsWith(": ", StringComparison.Ordinal))
                 continue; // the end of a concatenated string
             Assert.False(
-                CoreLogMessages.Of(1, fact, 1, 2, 3).Text.EndsWith(" 1 2 3", StringComparison.Ordinal),
+                CoreLogMessages.Of(Severity.Info, fact, 1, 2, 3).Text.EndsWith(" 1 2 3", StringComparison.Ordinal),
                 $"{Path.GetFileName(file)}: '{fact}' has no sentence in CoreLogMessages"
             );
         }
@@ -56,7 +56,7 @@ public partial class CoreLogMessagesTests
     private static string Root([CallerFilePath] string here = "") =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", ".."));
 
-    [GeneratedRegex(@"\b(_out|outbox)\.Log\([^;]*level: [123]\)")]
+    [GeneratedRegex(@"\b(_out|outbox)\.Log\([^;]*level: Severity\.(Info|Warning|Error)\s*\)")]
     private static partial Regex ForOperators();
 
     [GeneratedRegex("\"([^\"]+)\"")]

@@ -102,7 +102,7 @@ public class SurvivorTests : IEventLog
         Assert.Contains("the machine has restarted since", no.Message, StringComparison.Ordinal);
     }
 
-    void IEventLog.Log(LogEvent kind, int level, string text) { }
+    void IEventLog.Log(LogEvent kind, Severity level, string text) { }
 
     private static Entry Of(ulong term, string text)
     {

@@ -39,7 +39,7 @@ internal sealed class HttpServer(KestrelServer server, ServiceProvider services)
         Func<PathString, bool>? isProbe = null
     )
     {
-        var connections = new HttpConnections(warning => eventLog?.Log(LogEvent.HttpCrowded, 2, warning), isProbe);
+        var connections = new HttpConnections(warning => eventLog?.Log(LogEvent.HttpCrowded, Severity.Warning, warning), isProbe);
         var address = place.Address;
         var tls = place.Tls ? new HttpTls(certificates!) : null;
         void Configure(ListenOptions listen)

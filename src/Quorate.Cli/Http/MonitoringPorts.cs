@@ -50,7 +50,11 @@ internal sealed class MonitoringPorts : IAsyncDisposable
         }
         catch (CommandException busy)
         {
-            EventLog.Log(LogEvent.Setting, 2, $"{busy.Message}. The member runs without the AdminServer; to get it, choose another port");
+            EventLog.Log(
+                LogEvent.Setting,
+                Severity.Warning,
+                $"{busy.Message}. The member runs without the AdminServer; to get it, choose another port"
+            );
         }
     }
 

@@ -27,7 +27,9 @@ internal sealed class DryRun(QuorateOptions options, string temporary, Func<stri
     public DryRunReport Run(IReadOnlyList<string> settingProblems, CancellationToken cancellation)
     {
         _report.Problems.AddRange(settingProblems);
-        _report.Warnings.AddRange(options.Notices.Where(static notice => notice.Level >= 2).Select(static notice => notice.Text));
+        _report.Warnings.AddRange(
+            options.Notices.Where(static notice => notice.Level >= Severity.Warning).Select(static notice => notice.Text)
+        );
         if (options.Check() is null)
         {
             Check(() => _report.Warnings.AddRange(SettingFiles.Check(options)));

@@ -3,9 +3,9 @@ namespace Quorate.Cli.Recover;
 /// <summary>Prints warnings to standard error.</summary>
 internal sealed class WarningLog : IEventLog
 {
-    public void Log(LogEvent kind, int level, string text)
+    public void Log(LogEvent kind, Severity level, string text)
     {
-        if (level >= 2)
+        if (level >= Severity.Warning)
             Console.Error.WriteLine(text);
     }
 }

@@ -78,9 +78,9 @@ internal sealed class SettingFiles : IEventLog
     public static TlsFiles OfHttps(QuorateOptions options) =>
         options.TlsFiles ?? throw new CommandException("http: https:// needs a certificate: specify one with --tls-certificate");
 
-    void IEventLog.Log(LogEvent kind, int level, string text)
+    void IEventLog.Log(LogEvent kind, Severity level, string text)
     {
-        if (level >= 2)
+        if (level >= Severity.Warning)
             _warnings.Add(text);
     }
 }

@@ -77,7 +77,7 @@ internal static class SettingsCommand
     {
         var options = loaded.Options;
         List<string> problems = [.. loaded.Problems];
-        List<string> warnings = [.. options.Notices.Where(static n => n.Level >= 2).Select(static n => n.Text)];
+        List<string> warnings = [.. options.Notices.Where(static n => n.Level >= Severity.Warning).Select(static n => n.Text)];
         bool isValid = options.Check() is null;
         Action[] checks =
         [

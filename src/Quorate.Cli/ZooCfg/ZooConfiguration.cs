@@ -162,10 +162,10 @@ internal sealed class ZooConfiguration(string origin, QuorateOptions options)
             else if (entry is { Status: ZooStatus.Honored, Row.Scope: ZooKeyScope.Jvm } && entry.Name != "-D" + entry.Key)
                 entry.Warn($"Quorate applies this value, although ZooKeeper reads it only from -D{entry.Key}");
         }
-        var notices = _entries.Where(static e => e.IsWarning).Select(static e => new SettingNotice(2, e.Message)).ToList();
+        var notices = _entries.Where(static e => e.IsWarning).Select(static e => new SettingNotice(Severity.Warning, e.Message)).ToList();
         string[] unused = [.. _entries.Where(static e => e is { Status: ZooStatus.NoEffect, IsWarning: false }).Select(static e => e.Name)];
         if (unused.Length > 0)
-            notices.Add(new SettingNotice(1, $"{Origin}: no effect in Quorate: {string.Join(", ", unused.Distinct())}"));
+            notices.Add(new SettingNotice(Severity.Info, $"{Origin}: no effect in Quorate: {string.Join(", ", unused.Distinct())}"));
         return notices;
     }
 

@@ -5,8 +5,6 @@ namespace Quorate.Client;
 /// <summary>Passes a client's events to its logger, from any thread. Without one, errors and gaps go to standard error.</summary>
 internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
 {
-    private const int Warning = 2;
-    private const int Error = 3;
     private const long RepeatMicros = 60_000_000;
     private volatile ILogger? _logger = factory?.CreateLogger(QuorateClient.TelemetryName);
     private readonly CallbackQueue _queue = new("logger");
@@ -16,23 +14,24 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
 
     public MistakeLog Mistakes => _mistakes ?? LazyInitializer.EnsureInitialized(ref _mistakes, () => new(this));
 
+    public static LogLevel LogLevelOf(Severity level) =>
+        level switch
+        {
+            Severity.Debug => LogLevel.Debug,
+            Severity.Info => LogLevel.Information,
+            Severity.Warning => LogLevel.Warning,
+            _ => LogLevel.Error,
+        };
+
     /// <summary>Sends later events to a logger that did not exist when the client was created, unless it has one.</summary>
     public void Adopt(ILoggerFactory later) => _logger ??= later.CreateLogger(QuorateClient.TelemetryName);
 
-    public void Log(LogEvent kind, int level, string text) => Log(kind, level, text, null);
+    public void Log(LogEvent kind, Severity level, string text) => Log(kind, level, text, null);
 
     /// <summary>Logs a message, followed by an exception. It never throws or blocks.</summary>
-    public void Log(LogEvent kind, int level, string text, Exception? cause)
+    public void Log(LogEvent kind, Severity level, string text, Exception? cause)
     {
-        if (
-            _logger is null
-            && level
-                < (
-                    kind is LogEvent.ClientMissed or LogEvent.ClientMisuse or LogEvent.ClientContention or LogEvent.ClientComponent
-                        ? Warning
-                        : Error
-                )
-        )
+        if (_logger is null && level < LowestWithoutLogger(kind))
             return;
         try
         {
@@ -51,28 +50,27 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
         if (!DescriptorReserve.IsReleased || ClientClock.Micros() < _descriptorsDueAt)
             return;
         _descriptorsDueAt = ClientClock.Micros() + RepeatMicros;
-        Log(LogEvent.HostResources, Warning, Shortage.FewDescriptors);
+        Log(LogEvent.HostResources, Severity.Warning, Shortage.FewDescriptors);
     }
 
     /// <summary>Completes when the events so far are written, or after a second if the logger blocks.</summary>
     public Task FlushAsync() => _queue.FlushAsync(TimeSpan.FromSeconds(1));
 
-    private bool TryPost(LogEvent kind, int level, string text, Exception? cause) => _queue.TryPost(() => Write(kind, level, text + cause));
+    private bool TryPost(LogEvent kind, Severity level, string text, Exception? cause) =>
+        _queue.TryPost(() => Write(kind, level, text + cause));
 
-    private void Write(LogEvent kind, int level, string text)
+    private static Severity LowestWithoutLogger(LogEvent kind) =>
+        kind is LogEvent.ClientMissed or LogEvent.ClientMisuse or LogEvent.ClientContention or LogEvent.ClientComponent
+            ? Severity.Warning
+            : Severity.Error;
+
+    private void Write(LogEvent kind, Severity level, string text)
     {
         if (Interlocked.Exchange(ref _dropped, 0) is > 0 and var dropped)
             text += $" ({dropped} events were dropped: the logger is too slow, or the process was out of memory)";
-        var severity = level switch
-        {
-            0 => LogLevel.Debug,
-            1 => LogLevel.Information,
-            2 => LogLevel.Warning,
-            _ => LogLevel.Error,
-        };
         if (_logger is null)
             Console.Error.WriteLine("Quorate: " + text);
         else
-            _logger.Log(severity, new EventId((int)kind, kind.ToString()), text, null, static (line, _) => line);
+            _logger.Log(LogLevelOf(level), new EventId((int)kind, kind.ToString()), text, null, static (line, _) => line);
     }
 }

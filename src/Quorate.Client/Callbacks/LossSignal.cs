@@ -136,7 +136,12 @@ internal sealed class LossSignal(ClientLog log) : ReservedWork
         catch (Exception thrown)
         {
             ThreadPoolRepair.OnFailure(thrown);
-            log.Log(LogEvent.ClientLost, 2, "a callback on a grant's Lost token threw an exception: ", thrown.InnerException ?? thrown);
+            log.Log(
+                LogEvent.ClientLost,
+                Severity.Warning,
+                "a callback on a grant's Lost token threw an exception: ",
+                thrown.InnerException ?? thrown
+            );
         }
     }
 

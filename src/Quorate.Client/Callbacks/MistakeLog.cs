@@ -21,7 +21,6 @@ internal sealed class MistakeLog(ClientLog log)
     /// <summary>The number of warnings for each mistake. It bounds the log and the memory of an application that generates names.</summary>
     public const int MaxWarnings = 100;
 
-    private const int Warning = 2;
     private const long RepeatMicros = 60_000_000;
 
     private readonly ConcurrentDictionary<(Mistake, string Group, string Name), bool> _reported = new();
@@ -35,7 +34,7 @@ internal sealed class MistakeLog(ClientLog log)
         && _reported.TryAdd((mistake, group, name), true)
         && Interlocked.Increment(ref _counts[(int)mistake]) <= MaxWarnings;
 
-    public void Warn(string text) => log.Log(LogEvent.ClientMisuse, Warning, text);
+    public void Warn(string text) => log.Log(LogEvent.ClientMisuse, Severity.Warning, text);
 
     public void WarnOnce(Mistake mistake, DataRows rows, Func<DataRows, string> describe)
     {
@@ -48,6 +47,6 @@ internal sealed class MistakeLog(ClientLog log)
         long now = ClientClock.Micros();
         long dueAt = Volatile.Read(ref _contentionDueAt);
         if (now >= dueAt && Interlocked.CompareExchange(ref _contentionDueAt, now + RepeatMicros, dueAt) == dueAt)
-            log.Log(LogEvent.ClientContention, Warning, text);
+            log.Log(LogEvent.ClientContention, Severity.Warning, text);
     }
 }

@@ -22,7 +22,7 @@ internal sealed class OverdueWork
             if (work is { _hasEnded: false, _waiter: var waiter })
                 waiter.Log.Log(
                     LogEvent.ClientWork,
-                    2,
+                    Severity.Warning,
                     $"the work under the {waiter.Kind} \"{waiter.NameText}\" has not ended {GraceSeconds} s after its grant was lost, and may "
                         + "overlap with the next holder's. Stop it when its token is canceled, and look for code that blocks it or the thread pool"
                 );

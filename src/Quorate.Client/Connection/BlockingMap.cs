@@ -76,7 +76,7 @@ internal sealed class BlockingMap
         return entries;
     }
 
-    public void LogSkipped(Exception unreadable) => _rows.Client.LogSkipped(unreadable, level: 3);
+    public void LogSkipped(Exception unreadable) => _rows.Client.LogSkipped(unreadable, level: Severity.Error);
 
     /// <summary>Writes the key and value of a call from <see cref="Begin"/>. A time to live of 0 means forever.</summary>
     public Task<bool> SetAsync(

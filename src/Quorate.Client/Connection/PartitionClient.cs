@@ -202,24 +202,29 @@ internal sealed class PartitionClient
         );
 
     public void LogWorkFailed(string election, Exception failure) =>
-        LogWork(3, $"the leader callback of the election \"{election}\" failed, so this client resigns and campaigns again: {failure}");
+        LogWork(
+            Severity.Error,
+            $"the leader callback of the election \"{election}\" failed, so this client resigns and campaigns again: {failure}"
+        );
 
     /// <summary>Logs that a long-running worker must wait, for example for disk space, and will retry.</summary>
-    public void LogWorkDelayed(string what, QuorateUnavailableException reason) => LogWork(2, $"{what}, and will retry: {reason.Message}");
+    public void LogWorkDelayed(string what, QuorateUnavailableException reason) =>
+        LogWork(Severity.Warning, $"{what}, and will retry: {reason.Message}");
 
     /// <inheritdoc cref="ConnectedClient.Outlasts"/>
     public bool Outlasts(Exception? failure) => _client.Outlasts(failure);
 
-    public void LogShortage() => LogWork(2, "background work was interrupted, and will retry: the process is out of memory or threads");
+    public void LogShortage() =>
+        LogWork(Severity.Warning, "background work was interrupted, and will retry: the process is out of memory or threads");
 
-    public void LogEntryLost(string text) => _client.Log.Log(LogEvent.ClientLost, 2, text);
+    public void LogEntryLost(string text) => _client.Log.Log(LogEvent.ClientLost, Severity.Warning, text);
 
-    public void LogUndisposed(string text) => _client.Log.Log(LogEvent.ClientForgot, 2, text);
+    public void LogUndisposed(string text) => _client.Log.Log(LogEvent.ClientForgot, Severity.Warning, text);
 
-    public void LogSkipped(Exception unreadable, int level = 2) =>
+    public void LogSkipped(Exception unreadable, Severity level = Severity.Warning) =>
         _client.Log.Log(LogEvent.ClientUnreadable, level, unreadable.Message + "  The client skips this entry.");
 
-    public void LogWork(int level, string text) => _client.Log.Log(LogEvent.ClientWork, level, text);
+    public void LogWork(Severity level, string text) => _client.Log.Log(LogEvent.ClientWork, level, text);
 
     /// <summary>Creates the exception for a call whose client was closed or whose group no longer exists.</summary>
     public Exception Closed() => Closed(_session);

@@ -193,7 +193,7 @@ internal sealed class PartitionSession
     {
         if (!_hasEnded)
         {
-            _log.Log(LogEvent.ClientLost, 3, "the client begins a new session because " + Shortage.Describe(_failure!));
+            _log.Log(LogEvent.ClientLost, Severity.Error, "the client begins a new session because " + Shortage.Describe(_failure!));
             Core.Reset(now, "the client was interrupted", now.Micros + Shortage.RetryMicros);
             _calls.RestartAll();
         }

@@ -101,7 +101,7 @@ internal sealed class TlsOptions
         var log = new ClientLog(options.LoggerFactory);
         options.Tls = new TlsFileOptions(
             new Certificates(new TlsFiles(_certificate, _key, _password, _authority, _password), (level, text) =>
-                log.Log(LogEvent.Certificate, Math.Clamp(level, 1, 2), text)
+                log.Log(LogEvent.Certificate, level < Severity.Warning ? Severity.Info : Severity.Warning, text)
             )
         );
     }

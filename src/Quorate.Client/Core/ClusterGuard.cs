@@ -69,7 +69,7 @@ internal sealed class ClusterGuard(
     private void LogMismatchIf(bool isNew)
     {
         if (isNew)
-            log.Log(LogEvent.ClientOtherCluster, 3, _identity.Mismatch);
+            log.Log(LogEvent.ClientOtherCluster, Severity.Error, _identity.Mismatch);
     }
 
     /// <summary>
@@ -141,7 +141,7 @@ internal sealed class ClusterGuard(
     {
         log.Log(
             LogEvent.ClientOtherCluster,
-            3,
+            Severity.Error,
             $"{what} (detected at {dialer.Server}). The client now uses the new state: it loses its "
                 + "locks and other grants, and reloads the data that it follows. Previously acknowledged writes may have been lost"
         );

@@ -217,7 +217,7 @@ internal sealed class FollowTracker(
     private void LogGap(Follow follow) =>
         log.Log(
             LogEvent.ClientMissed,
-            follow.Kind is PrimitiveKind.Log or PrimitiveKind.Countdown ? 0 : 2,
+            follow.Kind is PrimitiveKind.Log or PrimitiveKind.Countdown ? Severity.Debug : Severity.Warning,
             $"{dialer.Server} no longer has all changes to the {follow.Kind} \"{Encoding.UTF8.GetString(follow.Name)}\" since this "
                 + "client's last update; the client resumes from the current state, and intermediate changes are skipped"
         );

@@ -154,7 +154,7 @@ internal sealed class MemberSession(
             return;
         _isLost = true;
         string error = LastError.Length > 0 ? $" ({LastError})" : "";
-        log.Log(LogEvent.ClientLost, 2, $"the session is lost, along with its locks and other grants: {reason}{error}");
+        log.Log(LogEvent.ClientLost, Severity.Warning, $"the session is lost, along with its locks and other grants: {reason}{error}");
         if (channel.IsServed)
             Disconnect(reason);
         owner.OnSessionLost();
@@ -195,7 +195,7 @@ internal sealed class MemberSession(
             channel.UnservedSince = channel.Now;
             owner.OnConnectionLost(LastError);
             if (!isPlanned)
-                log.Log(LogEvent.ClientDisconnected, 1, $"lost the connection to {LastError}; trying the next member");
+                log.Log(LogEvent.ClientDisconnected, Severity.Info, $"lost the connection to {LastError}; trying the next member");
         }
         if (hasEnded)
             ClearSession();
@@ -401,7 +401,7 @@ internal sealed class MemberSession(
         if (!commands.Reconcile(answers, lastApplied, sessionContinues: true))
             return false;
         long millis = _timeoutMicros / Instant.MicrosPerMilli;
-        log.Log(LogEvent.ClientConnected, 1, $"connected to {dialer.Server}, session 0x{Id:x}, timeout {millis} ms");
+        log.Log(LogEvent.ClientConnected, Severity.Info, $"connected to {dialer.Server}, session 0x{Id:x}, timeout {millis} ms");
         owner.OnServing();
         return true;
     }
@@ -438,7 +438,7 @@ internal sealed class MemberSession(
             return;
         }
         if (result == HandshakeResult.NotAllowed && reason != LoginError)
-            log.Log(LogEvent.ClientDisconnected, 2, $"{dialer.Server} refused the login: {reason}");
+            log.Log(LogEvent.ClientDisconnected, Severity.Warning, $"{dialer.Server} refused the login: {reason}");
         LoginError = result == HandshakeResult.NotAllowed ? reason : "";
         Disconnect(
             reason.Length > 0

@@ -23,7 +23,7 @@ public sealed class QuorateClientContext
 
     /// <summary>Logs a warning as event 2010.</summary>
     /// <param name="message">The message.</param>
-    public void LogWarning(string message) => _log.Log(LogEvent.ClientComponent, 2, message);
+    public void LogWarning(string message) => _log.Log(LogEvent.ClientComponent, Severity.Warning, message);
 
     /// <summary>Logs an error as event 2010, and degrades the health check of the client or of its embedded member.</summary>
     /// <param name="message">What has failed, and what to do.</param>
@@ -34,7 +34,7 @@ public sealed class QuorateClientContext
         ArgumentException.ThrowIfNullOrEmpty(message);
         var report = new Report(this);
         _problems[report] = message;
-        _log.Log(LogEvent.ClientComponent, 3, cause is null ? message : message + Environment.NewLine, cause);
+        _log.Log(LogEvent.ClientComponent, Severity.Error, cause is null ? message : message + Environment.NewLine, cause);
         return report;
     }
 

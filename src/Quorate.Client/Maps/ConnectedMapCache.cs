@@ -112,7 +112,10 @@ internal sealed class ConnectedMapCache<TKey, TValue> : QuorateMapCache<TKey, TV
                 if (ended is ObjectDisposedException or OperationCanceledException)
                     return;
                 if (lastFailure != ended.Message)
-                    _map.Rows.Client.LogWork(2, $"the cache of {_map.Rows} cannot watch for changes, and will retry: {ended.Message}");
+                    _map.Rows.Client.LogWork(
+                        Severity.Warning,
+                        $"the cache of {_map.Rows} cannot watch for changes, and will retry: {ended.Message}"
+                    );
                 lastFailure = ended.Message;
             }
             await Task.Delay(TimeSpan.FromSeconds(1), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -196,7 +196,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         catch (Exception lost) when (lost is QuorateOutcomeUnknownException or QuorateUnavailableException)
         {
             // The member notifies the requester that this client is gone.
-            client.Log.Log(LogEvent.ClientWork, 1, $"a reply to a request on the topic \"{topic}\" may be lost: {lost.Message}");
+            client.Log.Log(LogEvent.ClientWork, Severity.Info, $"a reply to a request on the topic \"{topic}\" may be lost: {lost.Message}");
         }
     }
 

@@ -112,7 +112,7 @@ internal sealed partial class ConnectedWorkQueue<T>
         }
         catch (Exception refused) when (refused is QuorateException or InvalidOperationException or OperationCanceledException)
         {
-            client.LogWork(1, $"the error of item {item.Id} of {rows} was not recorded: {refused.Message}");
+            client.LogWork(Severity.Info, $"the error of item {item.Id} of {rows} was not recorded: {refused.Message}");
         }
     }
 
@@ -182,7 +182,7 @@ internal sealed partial class ConnectedWorkQueue<T>
             if (item.Waiter.IsLost || run.Token.IsCancellationRequested)
             {
                 client.LogWork(
-                    2,
+                    Severity.Warning,
                     $"the callback for item {item.Id} of {rows} returned after its token was canceled, so the item is not completed"
                 );
                 stopping.ThrowIfCancellationRequested();
@@ -198,7 +198,7 @@ internal sealed partial class ConnectedWorkQueue<T>
         catch (Exception failed)
         {
             string what = item.IsHeld ? "failed" : "was lost";
-            client.LogWork(2, $"item {item.Id} of {rows} {what} in attempt {item.Attempt}: {failed}");
+            client.LogWork(Severity.Warning, $"item {item.Id} of {rows} {what} in attempt {item.Attempt}: {failed}");
             if (item.IsHeld)
                 await TryReportAsync(item, failed, run.Token).ConfigureAwait(false);
         }
@@ -209,7 +209,7 @@ internal sealed partial class ConnectedWorkQueue<T>
     {
         if (part == QueuePart.DeadLetters || waiter.Attempt < options.MaxAttempts)
             return;
-        client.LogWork(2, $"item {waiter.Id} of {rows} was moved to the dead-letter queue after attempt {waiter.Attempt}");
+        client.LogWork(Severity.Warning, $"item {waiter.Id} of {rows} was moved to the dead-letter queue after attempt {waiter.Attempt}");
     }
 
     private QuorateLostException Lost(ItemWaiter waiter) =>

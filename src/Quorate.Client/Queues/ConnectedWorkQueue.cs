@@ -187,7 +187,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
             }
             catch (QuorateClusterReplacedException gone)
             {
-                client.LogWork(1, gone.Message);
+                client.LogWork(Severity.Info, gone.Message);
             }
             await item.PutBackAsync().ConfigureAwait(false); // the item was removed or expired, so take the next one
         }

@@ -52,7 +52,7 @@ internal sealed class FailedStartDelay(MapSettings map, IHostApplicationLifetime
             return Task.CompletedTask;
         log.Log(
             LogEvent.Setting,
-            3,
+            Severity.Error,
             $"The application failed to start. If a value in {map} is the cause, correct it with `quorate map undo` or `quorate map put`. "
                 + $"The member runs for another {time.TotalSeconds} s to allow that."
         );

@@ -107,7 +107,7 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
             }
             catch (Exception failed)
             {
-                client.Log.Log(LogEvent.ClientWork, 3, $"Cannot watch {this}; retrying in {s_pause.TotalSeconds} s: {failed}");
+                client.Log.Log(LogEvent.ClientWork, Severity.Error, $"Cannot watch {this}; retrying in {s_pause.TotalSeconds} s: {failed}");
                 await Task.Delay(s_pause, over).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -119,14 +119,22 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
         var settings = new StoredSettings(entries);
         if (settings.Values.Count == 0 && Data.Count > 0 && client.Identity.Generation != _generation)
         {
-            client.Log.Log(LogEvent.ClientWork, 3, $"The cluster was replaced, and {this} is now empty. The last settings stay in use.");
+            client.Log.Log(
+                LogEvent.ClientWork,
+                Severity.Error,
+                $"The cluster was replaced, and {this} is now empty. The last settings stay in use."
+            );
             return;
         }
         _generation = client.Identity.Generation;
         lock (_updating)
         {
             foreach (string key in settings.Unreadable.Except(_latest.Unreadable))
-                client.Log.Log(LogEvent.ClientUnreadable, 3, $"The setting \"{key}\" in {this} is not valid Unicode text. It is skipped.");
+                client.Log.Log(
+                    LogEvent.ClientUnreadable,
+                    Severity.Error,
+                    $"The setting \"{key}\" in {this} is not valid Unicode text. It is skipped."
+                );
             if (_validator is not null || _log is not null) // those of the first read are reported when the host's logging exists
                 ReportConflicts(settings.Conflicts.Except(_latest.Conflicts), client.Log);
             (_latest, _log) = (settings, client.Log);
@@ -140,7 +148,7 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
         foreach (var (setting, loser, winner) in conflicts.DistinctBy(static conflict => (conflict.Loser, conflict.Winner)))
             log.Log(
                 LogEvent.Setting,
-                2,
+                Severity.Warning,
                 $"The keys \"{loser}\" and \"{winner}\" in {this} both set {setting}. \"{winner}\" wins, and the other value has no "
                     + "effect. Keep the setting in only one of them."
             );
@@ -151,7 +159,7 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
         foreach (var (options, reason) in _validator?.Incomplete ?? [])
             log.Log(
                 LogEvent.Setting,
-                2,
+                Severity.Warning,
                 $"The options {options} are invalid, so reading them throws an exception: {reason.TrimEnd('.')}. If a key is missing from "
                     + $"{this}, restore it with `quorate map undo` or `quorate map put`."
             );
@@ -171,7 +179,7 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
         if (!TryPublishLatest(log))
             return;
         if (_rejection is not null)
-            log.Log(LogEvent.Setting, 1, $"The settings in {this} are valid again, and are in use.");
+            log.Log(LogEvent.Setting, Severity.Info, $"The settings in {this} are valid again, and are in use.");
         _hasValidSettings = _validator is not null;
         _rejection = null;
     }
@@ -209,7 +217,7 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
             : "If the reason concerns another configuration source, correct that source instead.";
         string rejection = $"The settings in {this} are rejected. {string.Join(' ', faults.Select(fault => fault.Describe(map)))} {effect}";
         if (rejection != _rejection)
-            log.Log(LogEvent.Setting, 3, rejection);
+            log.Log(LogEvent.Setting, Severity.Error, rejection);
         _rejection = rejection;
     }
 
@@ -239,6 +247,6 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
         if (thrown is null)
             return;
         string cause = SettingsFault.Redact($"{thrown.InnerException}", _latest.Values.Values);
-        log.Log(LogEvent.ClientWork, 3, $"A change listener of {this} threw an exception: {cause}");
+        log.Log(LogEvent.ClientWork, Severity.Error, $"A change listener of {this} threw an exception: {cause}");
     }
 }

@@ -117,7 +117,7 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
                 throw new OperationCanceledException($"The host's StartupTimeout of {StartupTimeout} has passed. {rejection}");
             if (_starting.Elapsed >= remindAt)
             {
-                _log.Value.Log(LogEvent.Setting, 2, $"The application starts when its settings are valid. {rejection}");
+                _log.Value.Log(LogEvent.Setting, Severity.Warning, $"The application starts when its settings are valid. {rejection}");
                 remindAt = _starting.Elapsed + s_reminderInterval;
             }
             Pause();
@@ -129,7 +129,7 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
     {
         _log.Value.Log(
             LogEvent.Setting,
-            3,
+            Severity.Error,
             $"The application's options are invalid, and no value in {map} is the cause: {failure.Message.TrimEnd('.')}. The start "
                 + $"fails in {RepairTime.TotalSeconds} s. Until then the member runs, so that `quorate map undo` or `quorate map put` "
                 + "can restore a missing key."

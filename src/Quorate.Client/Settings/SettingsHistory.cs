@@ -23,7 +23,11 @@ internal sealed class SettingsHistory(string map)
         catch (Exception failed)
         {
             if (!over.IsCancellationRequested)
-                client.Log.Log(LogEvent.Setting, 3, $"Cannot enable the history of the settings map \"{map}\": {failed.Message}");
+                client.Log.Log(
+                    LogEvent.Setting,
+                    Severity.Error,
+                    $"Cannot enable the history of the settings map \"{map}\": {failed.Message}"
+                );
         }
     }
 
@@ -40,7 +44,11 @@ internal sealed class SettingsHistory(string map)
         }
         catch (QuorateException outage) when (outage is QuorateUnavailableException or QuorateOutcomeUnknownException)
         {
-            client.Log.Log(LogEvent.Setting, 0, $"The history of the settings map \"{map}\" is not enabled yet: {outage.Message}");
+            client.Log.Log(
+                LogEvent.Setting,
+                Severity.Debug,
+                $"The history of the settings map \"{map}\" is not enabled yet: {outage.Message}"
+            );
             return false;
         }
     }

@@ -231,9 +231,17 @@ internal sealed class NetworkException(string message, Exception? inner = null, 
     public CloseReason Reason => new(kind, Message);
 }
 
+/// <summary>The level of a log event.</summary>
+internal enum Severity
+{
+    Debug,
+    Info,
+    Warning,
+    Error,
+}
+
 /// <summary>Receives the event loop's log events, which become log lines and metrics. It never blocks, and may drop events.</summary>
 internal interface IEventLog
 {
-    /// <summary>Logs an event. The levels are 0 (debug), 1 (information), 2 (warning) and 3 (error).</summary>
-    void Log(LogEvent kind, int level, string text);
+    void Log(LogEvent kind, Severity level, string text);
 }

@@ -78,7 +78,7 @@ internal struct OutboxAction
     public long A;
     public long B;
     public long C; // Note; Answer: A is the read position
-    public int Level; // Note: as defined by IEventLog
+    public Severity Level; // Note
 }
 
 /// <summary>
@@ -274,7 +274,7 @@ internal sealed class Outbox
     /// Records an event for logs, metrics and traces. It may be dropped without affecting behavior. Level 0 is for traces, and levels from
     /// 2 on are for operators (<see cref="IEventLog"/>).
     /// </summary>
-    public void Log(string fact, long a = 0, long b = 0, long c = 0, int level = 0)
+    public void Log(string fact, long a = 0, long b = 0, long c = 0, Severity level = Severity.Debug)
     {
         ref var v = ref Add(OutboxActionKind.Note);
         v.Text = fact;

@@ -110,7 +110,7 @@ internal sealed partial class DataTree
             string path = quota.Path.Length == 0 ? "/" : System.Text.Encoding.UTF8.GetString(quota.Path);
             _log.Log(
                 LogEvent.QuotaExceeded,
-                2,
+                Severity.Warning,
                 isHard
                     ? $"quota of {path}: a write was refused, because {after} {what} would exceed the hard limit of {limit}"
                     : $"quota of {path}: {after} {what} exceed the soft limit of {limit}"

@@ -149,9 +149,13 @@ internal sealed partial class CasPaxosCore
             return;
         S.InactiveReason = aside;
         if (aside is null)
-            _out.Log(S.Votes ? "takes part and votes: epoch" : "joins, and catches up before it votes: epoch", S.Epoch.Number, level: 1);
+            _out.Log(
+                S.Votes ? "takes part and votes: epoch" : "joins, and catches up before it votes: epoch",
+                S.Epoch.Number,
+                level: Severity.Info
+            );
         else
-            _out.Log("stands aside, promises nothing and proposes nothing: " + aside, level: 2);
+            _out.Log("stands aside, promises nothing and proposes nothing: " + aside, level: Severity.Warning);
     }
 
     /// <summary>

@@ -93,7 +93,7 @@ internal sealed partial class CasPaxosCore
                     + "else stop every member, start them all with empty directories, and write the registers again",
                 gone,
                 S.Voters,
-                level: 3
+                level: Severity.Error
             );
         }
         return step;
@@ -192,7 +192,7 @@ internal sealed partial class CasPaxosCore
         if (change.Proposal != 0)
             _out.Answer(change.Proposal, answer, reason: answer == AnswerKind.Done ? null : reason);
         else if (answer != AnswerKind.Done)
-            _out.Log("a change of the group did not come about, and is tried again", level: 1);
+            _out.Log("a change of the group did not come about, and is tried again", level: Severity.Info);
         S.CollectAgainAt = Math.Min(S.CollectAgainAt, S.LastNow + _options.RoundTimeoutMicros);
         if (answer != AnswerKind.Done)
             BackOffGroupCheck();

@@ -63,7 +63,7 @@ internal sealed partial class MultiPaxosCore
             if (d.Index < first || d.Index > last)
                 continue;
             Rules.Reached(Rule.LostValueHealed);
-            _out.Log("damaged entry brought back: index, round", d.Index, (long)(d.Term >> 8), level: 1);
+            _out.Log("damaged entry brought back: index, round", d.Index, (long)(d.Term >> 8), level: Severity.Info);
             S.Damaged.RemoveAt(i);
         }
     }
@@ -95,10 +95,10 @@ internal sealed partial class MultiPaxosCore
                     "damaged entry leaves the mark, an operator accepts its loss: index, round",
                     d.Index,
                     (long)(d.Term >> 8),
-                    level: 2
+                    level: Severity.Warning
                 );
         if (S.Log.Last > S.HighestDamagedIndex)
-            _out.Log("whole entries above go with it: from, to", S.HighestDamagedIndex + 1, S.Log.Last, level: 2);
+            _out.Log("whole entries above go with it: from, to", S.HighestDamagedIndex + 1, S.Log.Last, level: Severity.Warning);
         ForgetFrom(index);
         S.Spans.RemoveAll(w => w.First >= index);
         S.AckedUpTo = 0;

@@ -201,7 +201,7 @@ internal sealed partial class MultiPaxosCore
     private void FillWithNoops(long first, long last)
     {
         Rules.Reached(Rule.HoleClosed);
-        _out.Log("a hole is closed: from, to", first, last, level: 1);
+        _out.Log("a hole is closed: from, to", first, last, level: Severity.Info);
         for (long i = first; i <= last; i++)
             _batch.Add(new Entry(EntryKind.Noop, Payload.Empty));
         PersistBatch(first, S.Promised.Term);

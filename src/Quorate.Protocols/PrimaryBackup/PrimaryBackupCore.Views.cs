@@ -106,7 +106,7 @@ internal sealed partial class PrimaryBackupCore
             StepDown("another row");
         S.Role = row.IsInSync(S.Self) ? ReplicaRole.Backup : ReplicaRole.Learner;
         if (row.Primary == S.Self)
-            _out.Log("named primary without a state: somebody else must take over", level: 3);
+            _out.Log("named primary without a state: somebody else must take over", level: Severity.Error);
     }
 
     /// <summary>Completes registration. Damaged entries are truncated now, because the view already accounts for their loss.</summary>
@@ -154,7 +154,7 @@ internal sealed partial class PrimaryBackupCore
     private void StepDown(string reason)
     {
         Rules.Reached(Rule.BackupSteppedDown);
-        _out.Log("steps down: " + reason, (long)S.Term, S.Log.Last, S.Commit, level: 1);
+        _out.Log("steps down: " + reason, (long)S.Term, S.Log.Last, S.Commit, level: Severity.Info);
         S.Role = ReplicaRole.Learner;
         S.Peers = [];
         S.HeartbeatDeadline = Instant.Never;

@@ -15,7 +15,12 @@ internal sealed partial class TotemCore
         }
         long lowest = m.Indexes.Min();
         Rules.Reached(Rule.TotemLossAccepted);
-        _out.Log("an operator accepts the loss of everything from, to", lowest, Math.Max(S.Log.Last, S.Mark[^1].Index), level: 2);
+        _out.Log(
+            "an operator accepts the loss of everything from, to",
+            lowest,
+            Math.Max(S.Log.Last, S.Mark[^1].Index),
+            level: Severity.Warning
+        );
         S.Mark.RemoveAll(d => d.Index >= lowest);
         S.AcceptedLoss = m.Proposal;
         S.AcceptedTicket = _out.LastTicket;

@@ -83,7 +83,12 @@ internal sealed partial class ZabCore
         {
             lowest = S.Damaged[i].Index;
             Rules.Reached(Rule.ZabDeniedEntryLeftTheMark);
-            _out.Log("damaged entry leaves the mark, the voters never had it: index, epoch", lowest, (long)S.Damaged[i].Term, level: 2);
+            _out.Log(
+                "damaged entry leaves the mark, the voters never had it: index, epoch",
+                lowest,
+                (long)S.Damaged[i].Term,
+                level: Severity.Warning
+            );
         }
         if (lowest > 0)
             DiscardFrom(lowest);
@@ -106,7 +111,7 @@ internal sealed partial class ZabCore
             return;
         S.LossAnswers.Clear();
         S.LossDeadline = Instant.Never;
-        _out.Log("nothing is damaged any more: the log ends at, epoch", S.Log.Last, (long)S.Log.LastTerm, level: 1);
+        _out.Log("nothing is damaged any more: the log ends at, epoch", S.Log.Last, (long)S.Log.LastTerm, level: Severity.Info);
         if (S.Phase == ZabPhase.Looking)
             StartLooking("it may stand again");
     }
@@ -125,9 +130,14 @@ internal sealed partial class ZabCore
         long lowest = m.Indexes.Min();
         foreach (var d in S.Damaged)
             if (d.Index >= lowest)
-                _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, epoch", d.Index, (long)d.Term, level: 2);
+                _out.Log(
+                    "damaged entry leaves the mark, an operator accepts its loss: index, epoch",
+                    d.Index,
+                    (long)d.Term,
+                    level: Severity.Warning
+                );
         if (S.Log.Last > S.HighestDamagedIndex)
-            _out.Log("whole entries above go with it: from, to", S.HighestDamagedIndex + 1, S.Log.Last, level: 2);
+            _out.Log("whole entries above go with it: from, to", S.HighestDamagedIndex + 1, S.Log.Last, level: Severity.Warning);
         S.AcceptedLoss = m.Proposal;
         DiscardFrom(lowest);
         S.AcceptedTicket = _out.LastTicket;

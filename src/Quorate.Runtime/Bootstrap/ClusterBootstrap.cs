@@ -233,7 +233,7 @@ internal sealed class ClusterBootstrap(
         if (!store.Save(raised.ClusterId, raised.Encode(), true))
             return;
         Formed = raised;
-        eventLog.Log(LogEvent.Setting, 1, $"the cluster now uses {RequestLimit.Describe(isLarge: true)}");
+        eventLog.Log(LogEvent.Setting, Severity.Info, $"the cluster now uses {RequestLimit.Describe(isLarge: true)}");
     }
 
     public void OnLinkUp(ReplicaId peer, ulong directory)
@@ -266,7 +266,7 @@ internal sealed class ClusterBootstrap(
                 Announce(id);
         _pollsUnadmitted = FormedPeer.IsNone || _isAdmitted ? 0 : _pollsUnadmitted + 1;
         if (_pollsUnadmitted == AdmissionPolls)
-            eventLog.Log(LogEvent.Waiting, 2, NotAdmitted!);
+            eventLog.Log(LogEvent.Waiting, Severity.Warning, NotAdmitted!);
         if (_listed.Length > Limits.MaxVoters)
         {
             if (++_polls == 10)
@@ -282,7 +282,7 @@ internal sealed class ClusterBootstrap(
     private void LogJoinOnly() =>
         eventLog.Log(
             LogEvent.Waiting,
-            2,
+            Severity.Warning,
             $"waiting to join an existing cluster: {_listed.Length} members are listed, but at most {Limits.MaxVoters} may vote and form a "
                 + "new cluster. Form the cluster with a shorter list, and add each further member with `quorate members add`"
         );
@@ -300,7 +300,7 @@ internal sealed class ClusterBootstrap(
         if (text.Length > 0)
             eventLog.Log(
                 LogEvent.Waiting,
-                1,
+                Severity.Info,
                 $"waiting for {text}: a new cluster forms only when {(WithQuorum ? "a majority" : "all")} of its members are connected"
                     + (WithQuorum ? $", including member {_listed[0].Id.Value}, which has the lowest id" : "")
             );
@@ -357,7 +357,7 @@ internal sealed class ClusterBootstrap(
         _mismatchLogged = true;
         eventLog.Log(
             LogEvent.Waiting,
-            2,
+            Severity.Warning,
             $"member {from.Id.Value} was started with {DescribeMismatch(settings)}. The cluster cannot form until these settings match"
         );
     }
@@ -505,7 +505,7 @@ internal sealed class ClusterBootstrap(
             if (!_mismatchLogged)
                 eventLog.Log(
                     LogEvent.Setting,
-                    2,
+                    Severity.Warning,
                     $"member {from.Id.Value} belongs to a cluster that was formed with "
                         + $"the protocol {list.Protocol}; this member was started with {_protocol}. Restart it with --protocol {list.Protocol}"
                 );
@@ -515,13 +515,13 @@ internal sealed class ClusterBootstrap(
         if (RequestLimit.Validate(list, options) is { } otherLimit)
         {
             if (!_mismatchLogged)
-                eventLog.Log(LogEvent.Setting, 2, otherLimit);
+                eventLog.Log(LogEvent.Setting, Severity.Warning, otherLimit);
             _mismatchLogged = true;
             return;
         }
         if (!import.MayJoin(list))
             return;
-        eventLog.Log(LogEvent.Formed, 1, $"member {from.Id.Value} belongs to an existing cluster: joining that cluster");
+        eventLog.Log(LogEvent.Formed, Severity.Info, $"member {from.Id.Value} belongs to an existing cluster: joining that cluster");
         Complete(list);
     }
 
@@ -532,7 +532,7 @@ internal sealed class ClusterBootstrap(
         Formed = list;
         mesh.Formed(list.ClusterId);
         string members = list.Configuration.Members is [{ Address: "" } only] ? $"member {only.Id.Value}" : list.Configuration.ToString();
-        eventLog.Log(LogEvent.Formed, 1, $"cluster 0x{list.ClusterId:x} formed: {members}");
+        eventLog.Log(LogEvent.Formed, Severity.Info, $"cluster 0x{list.ClusterId:x} formed: {members}");
         return true;
     }
 

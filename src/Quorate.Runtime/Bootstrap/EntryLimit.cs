@@ -26,7 +26,7 @@ internal sealed class EntryLimit(Member member)
             Announce(bootstrap.Formed.LargeRequests);
         string? tooLow = RequestLimit.Validate(bootstrap.Formed, member.Options);
         if (tooLow is not null)
-            member.Notes.Log(LogEvent.Setting, 3, tooLow);
+            member.Notes.Log(LogEvent.Setting, Severity.Error, tooLow);
         return tooLow;
     }
 
@@ -47,7 +47,7 @@ internal sealed class EntryLimit(Member member)
             return;
         _isLogged = true;
         foreach (string warning in Warnings())
-            member.Notes.Log(LogEvent.Setting, 2, warning);
+            member.Notes.Log(LogEvent.Setting, Severity.Warning, warning);
     }
 
     /// <summary>Looks only at linked peers. Facts from before this member has joined may be those of another cluster.</summary>

@@ -59,7 +59,7 @@ internal sealed class ImportChoice(ReplicaId self, ImportedState? own, IEventLog
     private bool LogWaiting(string reason)
     {
         if (reason != _logged)
-            eventLog.Log(LogEvent.Waiting, 2, reason);
+            eventLog.Log(LogEvent.Waiting, Severity.Warning, reason);
         _logged = reason;
         return false;
     }

@@ -127,11 +127,19 @@ internal sealed class ImportFormation(MemberOptions options, IDisk disk, MemberS
             return;
         if (formed.Configuration.IsVoter(options.Self, store.Identity.Directory))
         {
-            eventLog.Log(LogEvent.Import, 1, $"the cluster starts from the ZooKeeper data of member {chosen.Source.Value} ({chosen})");
+            eventLog.Log(
+                LogEvent.Import,
+                Severity.Info,
+                $"the cluster starts from the ZooKeeper data of member {chosen.Source.Value} ({chosen})"
+            );
             _install = new SeedInstall(disk, store, formed);
         }
         else if (options.Import is not null)
-            eventLog.Log(LogEvent.Import, 1, $"the cluster has imported ZooKeeper's data ({chosen}), so this member joins empty");
+            eventLog.Log(
+                LogEvent.Import,
+                Severity.Info,
+                $"the cluster has imported ZooKeeper's data ({chosen}), so this member joins empty"
+            );
     }
 
     private bool FailToFetch(Exception failure) =>
@@ -140,7 +148,7 @@ internal sealed class ImportFormation(MemberOptions options, IDisk disk, MemberS
     private bool Fail(string message)
     {
         if (Failed is null)
-            eventLog.Log(LogEvent.Import, 3, message);
+            eventLog.Log(LogEvent.Import, Severity.Error, message);
         Failed ??= new DiskException(DiskFailure.Broken, message);
         return false;
     }

@@ -31,7 +31,7 @@ internal sealed class OfflineEnvironment : INetwork, IMeshHandler, IRandomSource
 
     public void Fill(Span<byte> bytes) => bytes.Fill(1);
 
-    public void Log(LogEvent kind, int level, string text) { }
+    public void Log(LogEvent kind, Severity level, string text) { }
 
     private static NetworkException NoNetwork() => new("the network is not available during offline recovery");
 }

@@ -33,7 +33,7 @@ internal sealed class SeedTransfer(IDisk disk, string dataDirectory, Mesh mesh, 
         }
         if (_wanted is null || (_wanted.Source, _wanted.Digest) != (state.Source, state.Digest))
         {
-            eventLog.Log(LogEvent.Import, 1, $"fetching the ZooKeeper data of member {state.Source.Value} ({state})");
+            eventLog.Log(LogEvent.Import, Severity.Info, $"fetching the ZooKeeper data of member {state.Source.Value} ({state})");
             seed.BeginPart();
             _wanted = state;
             _received = 0;
@@ -81,7 +81,7 @@ internal sealed class SeedTransfer(IDisk disk, string dataDirectory, Mesh mesh, 
         using (var part = disk.Open(seed.PartPath, create: true))
             part.Write(offset, bytes);
         if (isLast || _received % ProgressBytes == 0)
-            eventLog.Log(LogEvent.Import, 1, $"received {Memory.MemoryLimits.Text(_received)} from member {from.Value}");
+            eventLog.Log(LogEvent.Import, Severity.Info, $"received {Memory.MemoryLimits.Text(_received)} from member {from.Value}");
         if (!isLast)
             return;
         using (var file = new SeedFile(disk, seed.PartPath, create: false))

@@ -55,7 +55,11 @@ internal sealed class SurvivingGroups
             }
             catch (StorageRefusal refusal)
             {
-                eventLog.Log(LogEvent.Damage, 2, $"group {assignment.Group}, partition {assignment.Partition}: {refusal.Message}");
+                eventLog.Log(
+                    LogEvent.Damage,
+                    Severity.Warning,
+                    $"group {assignment.Group}, partition {assignment.Partition}: {refusal.Message}"
+                );
             }
         }
     }

@@ -92,7 +92,7 @@ internal sealed partial class CertifiedHost
             bool stored = e.Kind == SnapshotEventKind.Stored;
             _eventLog.Log(
                 stored ? LogEvent.Snapshot : LogEvent.SnapshotFailed,
-                stored ? 1 : 2,
+                stored ? Severity.Info : Severity.Warning,
                 stored ? $"snapshot at slot {e.Identity.Index} stored" : $"a snapshot failed: {e.Reason}"
             );
             if (_finished && e.Identity == _writing.Identity)

@@ -95,7 +95,7 @@ internal sealed partial class CertifiedHost : ReplicaHost, IEntryTarget
         int voters = (Begun ? _core.Configuration : _group.Latest).VoterCount; // a held core has no configuration yet
         _eventLog.Log(
             LogEvent.Started,
-            1,
+            Severity.Info,
             $"up to {Byzantine.Faults(voters)} of {voters} members may be Byzantine; a ZooKeeper client "
                 + "trusts the member that it is connected to"
         );

@@ -59,7 +59,7 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
             Rejected++;
             eventLog.Log(
                 LogEvent.ConnectionRefused,
-                2,
+                Severity.Warning,
                 $"too many connections from {client.Address}: the limit is {Limits.MaxClientCnxns} (maxClientCnxns)"
             );
             return false;
@@ -67,7 +67,7 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
         if (!Memory.TryAddConnection(HasTlsBuffers(client), ClientAddress.IsLocal(client.Address)))
         {
             Rejected++;
-            Disconnects.Add(2, ClientMemory.ConnectionsFull, client.Address, 0, "");
+            Disconnects.Add(Severity.Warning, ClientMemory.ConnectionsFull, client.Address, 0, "");
             return false;
         }
         if (IsCounted(client))

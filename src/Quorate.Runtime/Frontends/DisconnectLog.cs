@@ -22,7 +22,7 @@ internal sealed class DisconnectLog(IEventLog eventLog)
         // The numbers of disconnects that are not logged yet, and that were logged in this interval.
         public int Count;
         public int Logged;
-        public int Level;
+        public Severity Level;
 
         /// <summary>Whether a summary was logged, so that the next line waits for the end of the interval.</summary>
         public bool IsQuiet;
@@ -36,10 +36,11 @@ internal sealed class DisconnectLog(IEventLog eventLog)
     /// <param name="client">The client's address and port.</param>
     /// <param name="session">Its session, or 0.</param>
     /// <param name="detail">Text that follows the reason if the client gets its own line.</param>
-    public void Add(int level, string reason, string client, long session, string detail = "")
+    public void Add(Severity level, string reason, string client, long session, string detail = "")
     {
         var group = GroupOf(reason);
-        group.Level = Math.Max(group.Level, level);
+        if (level > group.Level)
+            group.Level = level;
         if (group.Count++ >= MaxSingleLines)
             return;
         string name = session == 0 ? client : string.Create(CultureInfo.InvariantCulture, $"{client} (session 0x{session:x})");
@@ -86,7 +87,7 @@ internal sealed class DisconnectLog(IEventLog eventLog)
             group.Until = now.Micros + SpanMicros;
         group.IsQuiet = many;
         group.Logged += group.Count;
-        group.Count = group.Level = 0;
+        (group.Count, group.Level) = (0, Severity.Debug);
         group.Lines.Clear();
         group.Names.Clear();
     }

@@ -56,7 +56,7 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
 
     internal bool HasWork => !IsClosed && (HasOutput || HasDue || Responses.HasDeferred || !Socket.Reading);
 
-    public void EndHandshake() => Disconnect(1, ClosingReasons.HandshakeTimeout);
+    public void EndHandshake() => Disconnect(Severity.Info, ClosingReasons.HandshakeTimeout);
 
     public override void OnConnected(Connection connection) { }
 
@@ -122,7 +122,7 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
         if (!isEarly && _shares.Memory.HoldInput(ref channel.Charged, bytes, isPaused))
             return true;
         string reason = isEarly ? ClosingReasons.NotQuorate : ClientMemory.InputFull;
-        Log(2, reason, isEarly ? ": it sent too much on a channel before its handshake" : "");
+        Log(Severity.Warning, reason, isEarly ? ": it sent too much on a channel before its handshake" : "");
         SendClose(channel);
         channel.Fail(CloseReason.Other(reason));
         return false;
@@ -137,12 +137,16 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
         _shares.Turns.Spend(ClientMemory.ConnectionBytes);
         if (_port.Route(first) is not { } frontend)
         {
-            Disconnect(2, ClosingReasons.NotQuorate, ": it opened a channel with " + ClientAddress.DescribeBytes(first));
+            Disconnect(Severity.Warning, ClosingReasons.NotQuorate, ": it opened a channel with " + ClientAddress.DescribeBytes(first));
             return;
         }
         if (ChannelCount >= _port.MaxChannels)
         {
-            Log(2, ClosingReasons.TooManyChannels, string.Create(CultureInfo.InvariantCulture, $": the limit is {_port.MaxChannels}"));
+            Log(
+                Severity.Warning,
+                ClosingReasons.TooManyChannels,
+                string.Create(CultureInfo.InvariantCulture, $": the limit is {_port.MaxChannels}")
+            );
             Write(ChannelFrame.Close, id, 0);
             return;
         }
@@ -162,7 +166,7 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
 
     protected override void OnInvalidFrame(ChannelFrame kind) =>
         Disconnect(
-            2,
+            Severity.Warning,
             ClosingReasons.Undecodable,
             string.Create(CultureInfo.InvariantCulture, $": a channel frame of kind {(byte)kind} is invalid or exceeds its credit")
         );
@@ -199,10 +203,10 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
     private void Charge()
     {
         if (!IsClosed && !_shares.Memory.HoldInput(ref _charged, _unhandled + _stalled))
-            Disconnect(2, ClientMemory.InputFull);
+            Disconnect(Severity.Warning, ClientMemory.InputFull);
     }
 
-    private void Disconnect(int level, string reason, string detail = "")
+    private void Disconnect(Severity level, string reason, string detail = "")
     {
         if (IsClosed)
             return;
@@ -210,6 +214,6 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
         Fail(CloseReason.Other(reason));
     }
 
-    private void Log(int level, string reason, string detail = "") =>
+    private void Log(Severity level, string reason, string detail = "") =>
         _shares.Disconnects.Add(level, reason, ClientAddress.WithPort(Address, Socket.RemoteAddress), 0, detail);
 }

@@ -87,7 +87,7 @@ internal sealed class OutputBacklog(ServingLimits options)
         while (total > _maxBytes && LongestStalled() is { } client)
         {
             total -= client.UnreadBytes;
-            client.Disconnect(2, ClosingReasons.MemberBacklog);
+            client.Disconnect(Severity.Warning, ClosingReasons.MemberBacklog);
         }
     }
 

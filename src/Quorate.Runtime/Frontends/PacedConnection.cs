@@ -165,12 +165,12 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
 
     // ---- Closing
 
-    public override void Disconnect(string reason) => Disconnect(1, reason);
+    public override void Disconnect(string reason) => Disconnect(Severity.Info, reason);
 
-    public void EndHandshake() => Disconnect(1, ClosingReasons.HandshakeTimeout);
+    public void EndHandshake() => Disconnect(Severity.Info, ClosingReasons.HandshakeTimeout);
 
     /// <summary>Closes the connection immediately and logs the reason.</summary>
-    internal virtual void Disconnect(int level, string reason, string detail = "")
+    internal virtual void Disconnect(Severity level, string reason, string detail = "")
     {
         if (_stage == Stage.Gone)
             return;
@@ -190,7 +190,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     }
 
     /// <summary>Closes the connection after the pending output is sent, and logs the reason.</summary>
-    private protected void Refuse(int level, string reason, string detail = "")
+    private protected void Refuse(Severity level, string reason, string detail = "")
     {
         if (_stage == Stage.Gone)
             return;
@@ -241,7 +241,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     {
         _unhandled = bytes;
         if (_stage != Stage.Gone && !_shares.Memory.HoldInput(ref _input, bytes + ParkedBytes + ReadAheadBytes))
-            Disconnect(2, Memory.ClientMemory.InputFull);
+            Disconnect(Severity.Warning, Memory.ClientMemory.InputFull);
         if (_hold == Hold.None && _stage != Stage.Gone)
             _connection.Reading = true; // see EndResuming
     }
@@ -455,11 +455,15 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
                 CultureInfo.InvariantCulture,
                 $": nothing was read for {seconds} s, and {_left:N0} bytes are pending"
             );
-            Disconnect(2, ClosingReasons.NotReading, detail);
+            Disconnect(Severity.Warning, ClosingReasons.NotReading, detail);
         }
         else if (events > _shares.Limits.MaxUnsentBytes)
         {
-            Disconnect(2, ClosingReasons.EventBacklog, string.Create(CultureInfo.InvariantCulture, $": {events:N0} bytes are pending"));
+            Disconnect(
+                Severity.Warning,
+                ClosingReasons.EventBacklog,
+                string.Create(CultureInfo.InvariantCulture, $": {events:N0} bytes are pending")
+            );
         }
         else if (HasRead(_connection.Unsent))
         {
@@ -500,7 +504,11 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         if (reads != _connection.Reading)
             _connection.Reading = reads;
         if (isNeeded && !reads && stalled >= StallTimeoutMicros / 2)
-            Disconnect(2, ClosingReasons.PipelineFull, string.Create(CultureInfo.InvariantCulture, $" ({_input:N0} bytes are waiting)"));
+            Disconnect(
+                Severity.Warning,
+                ClosingReasons.PipelineFull,
+                string.Create(CultureInfo.InvariantCulture, $" ({_input:N0} bytes are waiting)")
+            );
     }
 
     /// <summary>Counts requests that were set aside as progress. The client's pings wait behind them.</summary>

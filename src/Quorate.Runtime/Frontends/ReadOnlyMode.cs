@@ -63,9 +63,9 @@ internal sealed class ReadOnlyMode(Member member, long delayMicros) : IReadOnlyM
             return;
         WasActive = !WasActive;
         if (WasActive)
-            member.Notes.Log(LogEvent.ReadOnlyStarted, 2, $"{Description} (zxid 0x{member.Sessions.LastZxid:x})");
+            member.Notes.Log(LogEvent.ReadOnlyStarted, Severity.Warning, $"{Description} (zxid 0x{member.Sessions.LastZxid:x})");
         else
-            member.Notes.Log(LogEvent.ReadOnlyEnded, 1, $"read-only mode has ended: {EndReason}");
+            member.Notes.Log(LogEvent.ReadOnlyEnded, Severity.Info, $"read-only mode has ended: {EndReason}");
     }
 
     /// <summary>Lets the core deliver what the previous process had applied. A core may decline, so this is repeated.</summary>

@@ -31,7 +31,7 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
                     continue;
                 _compared[i] = true;
                 if (Difference(group, present) is { } other)
-                    eventLog.Log(LogEvent.Setting, 2, other);
+                    eventLog.Log(LogEvent.Setting, Severity.Warning, other);
             }
             else if (now.Micros - _askedAt[i] >= RetryMicros || _askedAt[i] == 0)
             {
@@ -48,14 +48,14 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
     private bool MayCreate(ConfiguredGroup group, string? whyNot)
     {
         if (whyNot is not null && whyNot != _waits)
-            eventLog.Log(LogEvent.Setting, 1, $"groups: the group \"{group.Name}\" cannot be created yet: {whyNot}");
+            eventLog.Log(LogEvent.Setting, Severity.Info, $"groups: the group \"{group.Name}\" cannot be created yet: {whyNot}");
         _waits = whyNot;
         return whyNot is null;
     }
 
     private void Create(ConfiguredGroup group)
     {
-        eventLog.Log(LogEvent.Setting, 1, $"groups: creating the group \"{group.Name}\", which is listed in the settings");
+        eventLog.Log(LogEvent.Setting, Severity.Info, $"groups: creating the group \"{group.Name}\", which is listed in the settings");
         client.Enqueue(GroupOperation.Create, w =>
         {
             w.Text(group.Name);

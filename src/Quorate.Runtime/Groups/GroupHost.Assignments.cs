@@ -170,7 +170,7 @@ internal sealed partial class GroupHost
         if (_unknown.Add(group.Name))
             _io.Notes.Log(
                 LogEvent.MemberOutdated,
-                3,
+                Severity.Error,
                 $"group {group.Name} needs the storage level {group.Storage}, which this release does not support: upgrade this member"
             );
     }
@@ -205,7 +205,7 @@ internal sealed partial class GroupHost
         }
         Write(_stores.StoreOf(assignment.Partition), assignment with { State = AssignmentState.Over, Epoch = epoch });
         _ended.Add(assignment.Partition);
-        _io.Notes.Log(LogEvent.Configuration, 1, $"group {assignment.Group}, partition {assignment.Partition}: {reason}");
+        _io.Notes.Log(LogEvent.Configuration, Severity.Info, $"group {assignment.Group}, partition {assignment.Partition}: {reason}");
     }
 
     /// <summary>

@@ -60,12 +60,12 @@ internal sealed partial class GroupHost
         string next = bulkhead is null ? "" : ". Restart this member to reopen the partition from its stored data";
         _io.Notes.Log(
             LogEvent.PartitionClosed,
-            3,
+            Severity.Error,
             $"group {assignment.Group}, partition {assignment.Partition}: {reason}. The partition is closed at this member; other "
                 + $"partitions keep serving{next}"
         );
         if (bulkhead is not null)
-            _io.Notes.Log(LogEvent.PartitionClosed, 0, bulkhead.FailureDetails);
+            _io.Notes.Log(LogEvent.PartitionClosed, Severity.Debug, bulkhead.FailureDetails);
         AnnounceClosed();
     }
 
@@ -92,7 +92,7 @@ internal sealed partial class GroupHost
         catch (Exception again) when (partition.Bulkhead!.TryContain(again))
         {
             // Remaining clients are no longer read, and disconnect when their pings time out.
-            _io.Notes.Log(LogEvent.PartitionClosed, 0, again.ToString());
+            _io.Notes.Log(LogEvent.PartitionClosed, Severity.Debug, again.ToString());
         }
     }
 }

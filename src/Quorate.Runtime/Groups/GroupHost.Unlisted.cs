@@ -59,7 +59,7 @@ internal sealed partial class GroupHost
         foreach (var (partition, group) in unlisted.Except(_unlisted))
             _io.Notes.Log(
                 LogEvent.Configuration,
-                2,
+                Severity.Warning,
                 $"group {group}, partition {partition}: the partition is no longer in the group catalog. Its data is kept at this member, "
                     + "but only clients that already know the partition can reach it"
             );

@@ -65,7 +65,7 @@ internal sealed class GroupStores(MemberStore own, SessionHost sessions, PeerRun
             if (!_isRefused)
                 io.Notes.Log(
                     LogEvent.DiskFailed,
-                    3,
+                    Severity.Error,
                     $"group {group.Name}: cannot open the store for storage level 'mapped': {no.Message}. Retrying"
                 );
             _isRefused = true;

@@ -206,7 +206,7 @@ internal sealed class TransactionResolver(
         _reported = id;
         eventLog.Log(
             LogEvent.TransactionStuck,
-            2,
+            Severity.Warning,
             $"partition {partition} cannot finish transaction {id}, whose rows stay locked. "
                 + "Finishing a transaction of this size needs release 0.2.0 or later at every member: complete the upgrade"
         );

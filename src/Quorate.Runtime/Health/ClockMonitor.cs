@@ -39,9 +39,9 @@ internal sealed class ClockMonitor(SessionHost root, IReadOnlyList<Partition> pa
         ReplicaId[] skewed = [.. reachable.Where(id => ClusterClock.IsSkewed(SkewOf(id)))];
         SkewMillis = reachable.Select(id => Math.Abs(SkewOf(id))).DefaultIfEmpty().Max();
         foreach (var id in skewed.Except(_skewed))
-            eventLog.Log(LogEvent.ClockSkew, 2, DescribeSkew(id) + ": synchronize the clocks, for example with NTP");
+            eventLog.Log(LogEvent.ClockSkew, Severity.Warning, DescribeSkew(id) + ": synchronize the clocks, for example with NTP");
         foreach (var id in _skewed.Except(skewed).Intersect(reachable))
-            eventLog.Log(LogEvent.ClockSkew, 1, $"the clock of member {id.Value} agrees with the others again");
+            eventLog.Log(LogEvent.ClockSkew, Severity.Info, $"the clock of member {id.Value} agrees with the others again");
         _skewed = skewed;
     }
 
@@ -54,7 +54,7 @@ internal sealed class ClockMonitor(SessionHost root, IReadOnlyList<Partition> pa
         else if (_logAheadSince is null)
         {
             _logAheadSince = now.Micros;
-            eventLog.Log(LogEvent.ClockSkew, 2, DescribeLog() + ". No action is needed if the clocks are right now");
+            eventLog.Log(LogEvent.ClockSkew, Severity.Warning, DescribeLog() + ". No action is needed if the clocks are right now");
         }
     }
 

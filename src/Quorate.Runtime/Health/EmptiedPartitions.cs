@@ -42,7 +42,7 @@ internal sealed class EmptiedPartitions(IEventLog eventLog)
             Count++;
             eventLog.Log(
                 LogEvent.PartitionEmptied,
-                2,
+                Severity.Warning,
                 $"group {group.Name}, partition {partition}: the data is lost, because too many of "
                     + $"the partition's members restarted at once (storage {group.Storage}). The partition restarts empty"
             );

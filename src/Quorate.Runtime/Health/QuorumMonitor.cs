@@ -104,11 +104,11 @@ internal sealed class QuorumMonitor(SessionHost root, PeerView peers, MemberStor
         if (isLost && !_lostLogged && !HasQuorum(static (monitor, m) => !monitor.HasLost(m)))
         {
             _lostLogged = true;
-            eventLog.Log(LogEvent.GroupLost, 3, TextOfLoss());
+            eventLog.Log(LogEvent.GroupLost, Severity.Error, TextOfLoss());
         }
         bool isAway = _away.Update(now, isLeaderless && !isLost && !HasQuorum(static (monitor, m) => monitor.IsLinked(m)));
         if (isAway && !_awayLogged)
-            eventLog.Log(LogEvent.Waiting, 2, TextOfAbsence());
+            eventLog.Log(LogEvent.Waiting, Severity.Warning, TextOfAbsence());
         _awayLogged = isLeaderless && (_awayLogged || isAway);
     }
 

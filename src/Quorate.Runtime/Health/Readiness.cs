@@ -51,7 +51,7 @@ internal sealed class Readiness(SessionHost sessions, PeerView peers, PeerLinks 
         if (HasCaughtUp || now.Micros < _nextLog)
             return;
         _nextLog = now.Micros + LogIntervalMicros;
-        eventLog.Log(LogEvent.Waiting, 1, $"not ready yet: waiting for {WaitingFor}");
+        eventLog.Log(LogEvent.Waiting, Severity.Info, $"not ready yet: waiting for {WaitingFor}");
     }
 
     private IEnumerable<string> Missing(Instant now, GroupHost? groups, SuccessorReadiness? successor)

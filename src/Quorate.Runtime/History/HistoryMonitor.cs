@@ -181,9 +181,9 @@ internal sealed class HistoryMonitor(Member member)
         string[] present = Describe();
         string[] stable = [.. present.Where(_previous.Contains)];
         foreach (string text in stable.Where(text => !_logged.Contains(text)))
-            member.Notes.Log(LogEvent.HistoryConflict, 3, text);
+            member.Notes.Log(LogEvent.HistoryConflict, Severity.Error, text);
         if (present.Length == 0 && _logged.Length > 0)
-            member.Notes.Log(LogEvent.HistoryConflict, 1, "the history conflict has ended");
+            member.Notes.Log(LogEvent.HistoryConflict, Severity.Info, "the history conflict has ended");
         if (stable.Length > 0 || present.Length == 0)
             _logged = stable;
         _previous = present;

@@ -142,7 +142,7 @@ internal sealed class ReplicaHistory(IProtocolCore core, LogMap log, IEventLog e
     {
         long conflict = _applied.CompareWith(remembered).ConflictAt;
         if (conflict > 0 && !MayRollBack)
-            eventLog.Log(LogEvent.HistoryConflict, 3, ConflictMessages.OfReplacedEntries(conflict, remembered.Index));
+            eventLog.Log(LogEvent.HistoryConflict, Severity.Error, ConflictMessages.OfReplacedEntries(conflict, remembered.Index));
         if (conflict > 0 || _applied.Index == remembered.Index)
             Forget();
     }

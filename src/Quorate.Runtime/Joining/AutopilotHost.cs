@@ -202,7 +202,7 @@ internal sealed class AutopilotHost(Instance instance, Member member)
         if (activity == Activity)
             return;
         if (activity.Length > 0)
-            member.Notes.Log(LogEvent.Configuration, 1, $"autopilot: {activity}");
+            member.Notes.Log(LogEvent.Configuration, Severity.Info, $"autopilot: {activity}");
         member.Facts.AnnounceAutopilot(activity);
         Activity = activity;
     }

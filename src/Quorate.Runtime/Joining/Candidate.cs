@@ -81,7 +81,7 @@ internal sealed class Candidate(Instance instance, long startedAt)
         Mutants.Swap(Mutant.CloneKeepsDirectoryId, ref clone, null);
         if (clone is null)
             return;
-        instance.EventLog.Log(LogEvent.Waiting, 1, $"{clone.Address} has a copy of this data directory, which takes a new id");
+        instance.EventLog.Log(LogEvent.Waiting, Severity.Info, $"{clone.Address} has a copy of this data directory, which takes a new id");
         _formation.RenewDirectory();
     }
 
@@ -181,6 +181,10 @@ internal sealed class Candidate(Instance instance, long startedAt)
         if (candidacy == _logged || _now - _candidacySince < LogMicros)
             return;
         _logged = candidacy;
-        instance.EventLog.Log(LogEvent.Waiting, candidacy.State == CandidateState.Blocked ? 3 : 1, candidacy.Activity);
+        instance.EventLog.Log(
+            LogEvent.Waiting,
+            candidacy.State == CandidateState.Blocked ? Severity.Error : Severity.Info,
+            candidacy.Activity
+        );
     }
 }

@@ -44,7 +44,7 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
         _last = new LastMember(instance, member.Sessions, member.Groups!, _peers);
         _deadline = member.Now.Micros + instance.Settings.LeaveTimeoutMicros;
         _lastDeadline = member.Now.Micros + MaxTimeouts * instance.Settings.LeaveTimeoutMicros;
-        member.Notes.Log(LogEvent.Configuration, 1, "departing: this member hands over its vote and its data before it stops");
+        member.Notes.Log(LogEvent.Configuration, Severity.Info, "departing: this member hands over its vote and its data before it stops");
         member.Facts.AnnounceDeparture();
         member.Groups?.Gossip?.Retire();
     }
@@ -76,7 +76,7 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
             EndCluster(_last.Loss);
     }
 
-    public void End(string reason, int level = 1)
+    public void End(string reason, Severity level = Severity.Info)
     {
         if (!HasEnded)
             member.Notes.Log(LogEvent.Configuration, level, reason);
@@ -112,7 +112,7 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
         if (needsBackup)
             _last!.Close(now, hasData: true);
         else
-            End(Failure, level: 2);
+            End(Failure, level: Severity.Warning);
     }
 
     private void UpdateSuccessors(long now, ClusterConfiguration configuration)
@@ -127,7 +127,7 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
         if (_isLast)
             RestartTimeout(now); // a successor that comes late gets the whole time
         else if (now - _aloneSince >= LastMicros)
-            member.Notes.Log(LogEvent.Configuration, 1, "no other instance stays, so this member stops without a handover");
+            member.Notes.Log(LogEvent.Configuration, Severity.Info, "no other instance stays, so this member stops without a handover");
         _isLast = now - _aloneSince >= LastMicros;
     }
 
@@ -135,7 +135,11 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
     {
         bool waits = now < deadline && _hasServed && _peers.IsAnyDraining;
         if (waits && !_hasLoggedWait)
-            member.Notes.Log(LogEvent.Stopping, 1, "this member keeps serving until the applications of other instances have stopped");
+            member.Notes.Log(
+                LogEvent.Stopping,
+                Severity.Info,
+                "this member keeps serving until the applications of other instances have stopped"
+            );
         _hasLoggedWait |= waits;
         return waits;
     }
@@ -144,7 +148,7 @@ internal sealed class Departure(Instance instance, Member member, KnownDeparture
     private void EndCluster(string? loss)
     {
         Failure ??= _hasServed && Stop.Backups is not null ? loss : null;
-        End(loss ?? "the data of the cluster is in the final backup", level: loss is null ? 1 : 2);
+        End(loss ?? "the data of the cluster is in the final backup", level: loss is null ? Severity.Info : Severity.Warning);
     }
 
     private void RestartTimeout(long now) => _deadline = Math.Min(_lastDeadline, now + instance.Settings.LeaveTimeoutMicros);

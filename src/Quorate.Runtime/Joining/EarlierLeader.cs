@@ -38,7 +38,11 @@ internal sealed class EarlierLeader(Instance instance, SessionHost root, ChangeF
     {
         if (refusal is not null)
             return;
-        eventLog.Log(LogEvent.Configuration, 1, $"autopilot: member {absent.Value} was removed, because this member replaces it");
+        eventLog.Log(
+            LogEvent.Configuration,
+            Severity.Info,
+            $"autopilot: member {absent.Value} was removed, because this member replaces it"
+        );
         instance.Audit?.Changed(new(IAudit.Autopilot, "", "member remove", $"{absent.Value}", IAudit.Done));
     }
 }

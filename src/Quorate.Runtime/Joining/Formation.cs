@@ -104,7 +104,7 @@ internal sealed class Formation(Instance instance, long startedAt)
         string cluster = $"cluster {ClusterIds.Format(record.ClusterId)} ({Settings.ClusterName})";
         instance.EventLog.Log(
             LogEvent.Formed,
-            1,
+            Severity.Info,
             IsProposer ? $"{cluster} formed: {record.Configuration}" : $"joining {cluster} as member {id.Value}"
         );
     }
@@ -203,7 +203,7 @@ internal sealed class Formation(Instance instance, long startedAt)
         if (record.Origin is { } lost)
             instance.EventLog.Log(
                 LogEvent.Formed,
-                2,
+                Severity.Warning,
                 $"the new cluster is EMPTY, and replaces {ClusterText.NameOf(lost.Cluster)} (onLoss=empty)"
             );
     }
@@ -222,7 +222,7 @@ internal sealed class Formation(Instance instance, long startedAt)
         if (refusing.Length >= Settings.Voters)
             instance.EventLog.Log(
                 LogEvent.Formed,
-                2,
+                Severity.Warning,
                 $"the new cluster has formed without {Health.ListFormat.JoinTruncated(refusing, ", ")}, where connections are refused. If instances are "
                     + "running there, a firewall may hide another cluster from this one: open their peer port"
             );

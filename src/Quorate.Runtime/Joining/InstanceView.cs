@@ -95,7 +95,7 @@ internal sealed class InstanceView(JoinSettings settings, IEventLog log)
         _hasWarned = true;
         log.Log(
             LogEvent.Waiting,
-            2,
+            Severity.Warning,
             $"different instances answer at {address}, so it is a load balancer, which can hide a running cluster. "
                 + "Set 'join' to a name that lists every instance, such as a headless service"
         );

@@ -99,7 +99,7 @@ internal sealed class KnownClusters
         {
             _log.Log(
                 LogEvent.DiskFailed,
-                2,
+                Severity.Warning,
                 $"cannot store which clusters this instance has seen, so a restart may forget them: {failure.Message}"
             );
         }

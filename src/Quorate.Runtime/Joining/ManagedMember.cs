@@ -215,7 +215,7 @@ internal sealed class ManagedMember
             return;
         }
         string line = $"{reason}. Its data is set aside, and it joins again under a new identity";
-        _member.Notes.Log(LogEvent.Removed, 2, line);
+        _member.Notes.Log(LogEvent.Removed, Severity.Warning, line);
         ForcedStop = new ForcedStop(StopReason.Removed, line);
     }
 }

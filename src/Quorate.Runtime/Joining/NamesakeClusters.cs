@@ -102,7 +102,7 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
         instance.Clusters.Remember(Own with { OutlivedMillis = drill.CreatedMillis + 1 });
         member.Notes.Log(
             LogEvent.ClusterConflict,
-            2,
+            Severity.Warning,
             $"{ClusterText.Describe(drill, member.Now.WallMillis)} has the name and the backupDirectory of this cluster, which keeps serving. "
                 + "If it is a restore drill, delete its files there afterward. Otherwise, stop one of the two clusters"
         );
@@ -195,9 +195,9 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
             return;
         _logged = (rival?.Cluster ?? 0, Yields);
         if (rival is null)
-            member.Notes.Log(LogEvent.ClusterConflict, 1, "no other cluster of this name answers any more");
+            member.Notes.Log(LogEvent.ClusterConflict, Severity.Info, "no other cluster of this name answers any more");
         else
-            member.Notes.Log(LogEvent.ClusterConflict, 3, Conflict);
+            member.Notes.Log(LogEvent.ClusterConflict, Severity.Error, Conflict);
     }
 
     private string Describe(ClusterSighting rival)

@@ -59,7 +59,11 @@ internal sealed class PersistentStop(Instance instance, SessionHost sessions, Pe
         if (!mustHandOver)
             return;
         HandsOver = true;
-        eventLog.Log(LogEvent.Configuration, 1, "this stop would cost a quorum, and a new instance can take this member's place");
+        eventLog.Log(
+            LogEvent.Configuration,
+            Severity.Info,
+            "this stop would cost a quorum, and a new instance can take this member's place"
+        );
         instance.Managed.Depart();
     }
 

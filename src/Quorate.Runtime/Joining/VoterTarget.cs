@@ -77,7 +77,7 @@ internal sealed class VoterTarget(
         if (_inherited == _loggedTarget || DescribeMismatch() is not { } mismatch)
             return;
         _loggedTarget = _inherited;
-        eventLog.Log(LogEvent.Setting, 2, mismatch);
+        eventLog.Log(LogEvent.Setting, Severity.Warning, mismatch);
     }
 
     private string? DescribeMismatch() =>
@@ -108,7 +108,11 @@ internal sealed class VoterTarget(
 
     private void ReportChange()
     {
-        eventLog.Log(LogEvent.Configuration, 1, $"autopilot: the target is now {Setting} voters, because all members have that setting");
+        eventLog.Log(
+            LogEvent.Configuration,
+            Severity.Info,
+            $"autopilot: the target is now {Setting} voters, because all members have that setting"
+        );
         instance.Audit?.Changed(new(IAudit.Autopilot, "", "autopilot voters", Setting.ToString(CultureInfo.InvariantCulture), IAudit.Done));
     }
 }

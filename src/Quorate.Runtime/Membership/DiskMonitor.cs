@@ -51,7 +51,7 @@ internal sealed class DiskMonitor(SessionHost sessions, PeerFacts facts, IEventL
         bool full = _full[member.Id.Value] = IsFull(member.Id);
         eventLog.Log(
             full ? LogEvent.NoRoom : LogEvent.RoomAgain,
-            full ? 2 : 1,
+            full ? Severity.Warning : Severity.Info,
             full
                 ? $"the disk of member {member.Id.Value} ({member.Address}) is full"
                 : $"the disk of member {member.Id.Value} ({member.Address}) has free space again"
@@ -71,7 +71,7 @@ internal sealed class DiskMonitor(SessionHost sessions, PeerFacts facts, IEventL
             if (!_stuck)
                 eventLog.Log(
                     LogEvent.NoRoom,
-                    3,
+                    Severity.Error,
                     "new writes are refused: too many disks are full, and the members with free space are not a quorum. "
                         + "Clients can still read and delete"
                 );
@@ -84,7 +84,7 @@ internal sealed class DiskMonitor(SessionHost sessions, PeerFacts facts, IEventL
     private void Transfer(Instant now, ReplicaHost host, ReplicaId heir, LogEvent kind, string reason)
     {
         _next = now.Micros + PauseMicros;
-        eventLog.Log(kind, 1, $"transferring leadership to member {heir.Value}, {reason}");
+        eventLog.Log(kind, Severity.Info, $"transferring leadership to member {heir.Value}, {reason}");
         host.Ask(ProposalKind.Transfer, null, heir, static (_, _) => { });
     }
 }

@@ -56,7 +56,7 @@ internal sealed class DuplicateDetector(Member member, bool wasFormed)
             return;
         var refusals = _refusers[peer.Value] = wasProven ? known with { Last = member.Now.Micros } : Refusals.After(earlier, member.Now);
         if (refusals.IsProven && !wasProven)
-            member.Notes.Log(LogEvent.OlderCopy, 3, DescribeSelf());
+            member.Notes.Log(LogEvent.OlderCopy, Severity.Error, DescribeSelf());
     }
 
     /// <summary>Records a second process with a peer's id.</summary>

@@ -46,7 +46,7 @@ internal readonly record struct LocalEndpoint(string Address, string? ListenAddr
                 + "its new address with --peer HOST:PORT";
             if (!alone)
                 throw new StorageRefusal(line);
-            eventLog.Log(LogEvent.Setting, 2, line + ". Until then, no other member can join this one");
+            eventLog.Log(LogEvent.Setting, Severity.Warning, line + ". Until then, no other member can join this one");
             return "";
         }
     }

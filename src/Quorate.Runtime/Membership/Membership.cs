@@ -272,13 +272,13 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         string wanted = next.ToString();
         bool isRetry = wanted == _postponed; // it is repeated many times per second while a member catches up
         if (!isRetry)
-            eventLog.Log(LogEvent.Configuration, 1, $"proposing the configuration {wanted}");
+            eventLog.Log(LogEvent.Configuration, Severity.Info, $"proposing the configuration {wanted}");
         Host!.Ask(ProposalKind.Configuration, next, default, (outcome, reason) =>
         {
             _asked = false;
             _postponed = outcome == AnswerKind.Busy ? wanted : null;
             if (ChangeOutcome.ErrorOf(outcome, reason) is { } error && !(isRetry && outcome == AnswerKind.Busy))
-                eventLog.Log(LogEvent.Configuration, 1, $"the configuration change did not complete: {error}");
+                eventLog.Log(LogEvent.Configuration, Severity.Info, $"the configuration change did not complete: {error}");
             answer(outcome, reason);
         });
     }

@@ -229,9 +229,9 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
             return;
         Conflict = conflict;
         if (conflict.Length > 0)
-            member.Notes.Log(LogEvent.ClusterConflict, 3, conflict);
+            member.Notes.Log(LogEvent.ClusterConflict, Severity.Error, conflict);
         else
-            member.Notes.Log(LogEvent.ClusterConflict, 1, "no member of another cluster answers any more");
+            member.Notes.Log(LogEvent.ClusterConflict, Severity.Info, "no member of another cluster answers any more");
     }
 
     /// <summary>An unwanted member stays so while it is called or has the corrected list, because its data is still the wrong one.</summary>

@@ -164,7 +164,7 @@ internal sealed class PeerDirectories(SessionHost? sessions, MemberStore store, 
         bool isOlder = IsStale(from, announced);
         bool isNew = isOlder != p.IsOlder || announced.ProcessNonce != p.ProcessNonce;
         if (isOlder != p.IsOlder)
-            eventLog.Log(LogEvent.OlderCopy, isOlder ? 3 : 1, OlderCopyText.OfPeer(from.Id, isOlder));
+            eventLog.Log(LogEvent.OlderCopy, isOlder ? Severity.Error : Severity.Info, OlderCopyText.OfPeer(from.Id, isOlder));
         p.IsOlder = isOlder;
         p.ProcessNonce = announced.ProcessNonce;
         if (!isOlder)

@@ -109,7 +109,7 @@ internal sealed class RemovalNotifier(SessionHost sessions, Mesh mesh, IEventLog
         if (first && AdmittedAt is null)
             eventLog.Log(
                 LogEvent.Removed,
-                3,
+                Severity.Error,
                 $"this member was removed from the cluster: member {from.Id.Value} reports that the "
                     + $"configuration at index {index} does not list member {sessions.Self.Value}. This member no longer serves "
                     + "clients; stop it, or add it again"

@@ -215,7 +215,7 @@ internal sealed class StaleDirectoryDetector(
         if (!KnownByDirectory && !store.IdentityWriter.TryAbandonDirectory(source))
             return null; // retried in the next turn
         string line = OlderCopyText.Discarded(store.DataDirectory, KnownByDirectory);
-        eventLog.Log(LogEvent.OlderCopy, 3, line);
+        eventLog.Log(LogEvent.OlderCopy, Severity.Error, line);
         return new ForcedStop(KnownByDirectory ? StopReason.OlderCopyWithKey : StopReason.OlderCopy, line);
     }
 
@@ -260,7 +260,7 @@ internal sealed class StaleDirectoryDetector(
         if (_olderSince == Instant.Never)
             _olderSince = now.Micros;
         if (!_staleLogged)
-            eventLog.Log(LogEvent.OlderCopy, 3, OlderCopyText.Found(store.DataDirectory, witnesses[0]));
+            eventLog.Log(LogEvent.OlderCopy, Severity.Error, OlderCopyText.Found(store.DataDirectory, witnesses[0]));
         _staleLogged = true;
         if (hasConflict || now.Micros - _olderSince < ConfirmMicros)
             return false;
@@ -284,7 +284,7 @@ internal sealed class StaleDirectoryDetector(
             ? OlderCopyText.Kept(store.DataDirectory, lastResort)
             : OlderCopyText.Needed(store.DataDirectory, need);
         if (advice != Advice)
-            eventLog.Log(LogEvent.OlderCopy, 3, advice);
+            eventLog.Log(LogEvent.OlderCopy, Severity.Error, advice);
         Advice = advice;
     }
 

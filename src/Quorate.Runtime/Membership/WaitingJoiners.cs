@@ -20,7 +20,7 @@ internal sealed class WaitingJoiners(PeerView peers, Mesh mesh, IReadOnlyList<Se
             known = (now, now, false);
         bool isDue = now - known.Since >= NoticeMicros;
         if (isDue && !known.IsReported)
-            eventLog.Log(LogEvent.Waiting, 2, Describe(id));
+            eventLog.Log(LogEvent.Waiting, Severity.Warning, Describe(id));
         _waiting[id.Value] = (known.Since, now, isDue);
     }
 

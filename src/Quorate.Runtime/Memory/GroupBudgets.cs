@@ -72,7 +72,7 @@ internal sealed class GroupBudgets(IReadOnlyList<ConfiguredGroup> configured, Se
         facts.AnnounceFullGroups(full);
         eventLog.Log(
             isFull ? LogEvent.NoMemory : LogEvent.MemoryAgain,
-            isFull ? 2 : 1,
+            isFull ? Severity.Warning : Severity.Info,
             $"group {group.Name} uses {MemoryLimits.Text(used)} of its memory budget of {MemoryLimits.Text(group.MemoryBudget!.Value)}: "
                 + $"writes that add data to it are {(isFull ? "refused" : "accepted again")}"
         );

@@ -24,6 +24,6 @@ internal sealed class InterestWarning(long limit, TurnTime time, IEventLog event
         if (!_isExceeded || time.Now.Micros < _logAt)
             return;
         _logAt = time.Now.Micros + LogIntervalMicros;
-        eventLog.Log(LogEvent.WatchesDisplaced, 2, Text!);
+        eventLog.Log(LogEvent.WatchesDisplaced, Severity.Warning, Text!);
     }
 }

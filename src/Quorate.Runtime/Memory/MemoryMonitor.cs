@@ -245,12 +245,12 @@ internal sealed class MemoryMonitor(Member member)
                 before < MemoryLevel.Full ? ""
                 : Level == MemoryLevel.Full ? ": locks are granted again"
                 : ": this member has memory for writes again";
-            member.Notes.Log(LogEvent.MemoryAgain, 1, usage + accepted);
+            member.Notes.Log(LogEvent.MemoryAgain, Severity.Info, usage + accepted);
             return;
         }
         member.Notes.Log(
             LogEvent.NoMemory,
-            Level == MemoryLevel.High ? 2 : 3,
+            Level == MemoryLevel.High ? Severity.Warning : Severity.Error,
             $"{usage}: {EffectOf(Level)}. Delete data, or give the member more memory and a larger memoryBudget. "
                 + "To see what uses the budget, run: quorate list --memory"
         );

@@ -70,7 +70,7 @@ internal sealed class RegisterConflicts(
         if (copy == Copy)
             return;
         Copy = copy;
-        eventLog.Log(LogEvent.HistoryConflict, copy.IsNone ? 1 : 3, RegisterAdvice.LogLine(copy));
+        eventLog.Log(LogEvent.HistoryConflict, copy.IsNone ? Severity.Info : Severity.Error, RegisterAdvice.LogLine(copy));
     }
 
     private void UpdateUninformed(ClusterConfiguration configuration, bool hasVoted)

@@ -4,7 +4,7 @@ namespace Quorate.Runtime.Replica;
 
 /// <summary>
 /// Turns the log events of protocol cores into sentences for operators. A core logs a fixed string and up to three numbers, which traces
-/// show unchanged. From level 1 up, the readers do not know the protocol, so those events have a template here.
+/// show unchanged. Above the debug level, the readers do not know the protocol, so those events have a template here.
 /// </summary>
 internal static class CoreLogMessages
 {
@@ -76,9 +76,9 @@ internal static class CoreLogMessages
     ];
 
     /// <summary>Returns the kind and the text for a core's event.</summary>
-    public static (LogEvent Kind, string Text) Of(int level, string fact, long a, long b, long c)
+    public static (LogEvent Kind, string Text) Of(Severity level, string fact, long a, long b, long c)
     {
-        if (level > 0)
+        if (level > Severity.Debug)
             foreach (var (begins, kind, sentence) in s_templates)
                 if (fact.StartsWith(begins, StringComparison.Ordinal))
                     return (kind, string.Format(CultureInfo.InvariantCulture, sentence, a, b, c, TrimArgumentNames(fact[begins.Length..])));
@@ -105,11 +105,15 @@ internal static class CoreLogMessages
     public static void LogDamageChange(IEventLog eventLog, int before, in ReplicaStatus status)
     {
         if (status.Marked == 0)
-            eventLog.Log(LogEvent.Mended, 1, $"no damaged entries remain (there were {before}): this member may become leader again");
+            eventLog.Log(
+                LogEvent.Mended,
+                Severity.Info,
+                $"no damaged entries remain (there were {before}): this member may become leader again"
+            );
         else if (before == 0)
             eventLog.Log(
                 LogEvent.Damage,
-                2,
+                Severity.Warning,
                 $"damaged entries: {status.Marked}, the highest is entry {status.MarkedHighest}. Until a "
                     + "leader has repaired them, this member does not become leader, and votes only for members that have these entries"
             );

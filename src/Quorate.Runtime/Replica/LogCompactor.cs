@@ -175,7 +175,7 @@ internal sealed class LogCompactor(
         Peak.OnSnapshotStored();
         _retryDelay = FirstRetryMicros;
         _lastFailure = "";
-        eventLog.Log(LogEvent.Snapshot, 1, $"snapshot at index {snapshot.Index} stored");
+        eventLog.Log(LogEvent.Snapshot, Severity.Info, $"snapshot at index {snapshot.Index} stored");
         Answer($"snapshot at index {snapshot.Index} stored");
     }
 
@@ -185,7 +185,7 @@ internal sealed class LogCompactor(
         _retryDelay = Math.Min(2 * _retryDelay, MaxRetryMicros);
         EndWriting();
         if (reason != _lastFailure)
-            eventLog.Log(LogEvent.SnapshotFailed, 2, $"a snapshot failed: {reason}; it will be retried");
+            eventLog.Log(LogEvent.SnapshotFailed, Severity.Warning, $"a snapshot failed: {reason}; it will be retried");
         _lastFailure = reason;
         Answer($"the snapshot failed: {reason}");
     }
@@ -254,7 +254,7 @@ internal sealed class LogCompactor(
         state.BeginSnapshot(_slice, _machineSlice);
         _writer.Append(_slice.Written);
         _writer.Append(_machineSlice.Written);
-        eventLog.Log(LogEvent.Snapshot, 1, $"snapshot at index {snapshot.Index} started");
+        eventLog.Log(LogEvent.Snapshot, Severity.Info, $"snapshot at index {snapshot.Index} started");
     }
 
     private void WriteSlice(SnapshotWriter writer)
@@ -286,6 +286,6 @@ internal sealed class LogCompactor(
         string text = isLow
             ? $"the disk of this member is full: free up space in {store.DataDirectory}. The member then resumes automatically"
             : "the disk of this member has free space again";
-        eventLog.Log(isLow ? LogEvent.NoRoom : LogEvent.RoomAgain, isLow ? 2 : 1, text);
+        eventLog.Log(isLow ? LogEvent.NoRoom : LogEvent.RoomAgain, isLow ? Severity.Warning : Severity.Info, text);
     }
 }

@@ -92,7 +92,11 @@ internal sealed class OutgoingSnapshots(
         var body = transfer.Body;
         if (store.Snapshots.Newest(mesh.Partition).Snapshot != body.Snapshot || store.Snapshots.OpenBody(body) is not { } stream)
             return null;
-        eventLog.Log(LogEvent.Snapshot, 1, $"sending the snapshot at index {body.Snapshot.Index} ({body.Bytes} bytes) to {transfer.To}");
+        eventLog.Log(
+            LogEvent.Snapshot,
+            Severity.Info,
+            $"sending the snapshot at index {body.Snapshot.Index} ({body.Bytes} bytes) to {transfer.To}"
+        );
         return stream;
     }
 

@@ -551,7 +551,7 @@ internal class ReplicaHost
                     break;
                 case SnapshotEventKind.ReceiveFailed:
                     _incoming.OnFailed(e.Identity);
-                    _eventLog.Log(LogEvent.SnapshotFailed, 2, $"a received snapshot was not usable: {e.Reason}");
+                    _eventLog.Log(LogEvent.SnapshotFailed, Severity.Warning, $"a received snapshot was not usable: {e.Reason}");
                     break;
             }
         }
@@ -560,7 +560,7 @@ internal class ReplicaHost
     /// <summary>Starts to install a snapshot. Clients are disconnected first, and later entries follow it (sessions.md §6.3).</summary>
     private void Install(in BodyHandle body)
     {
-        _eventLog.Log(LogEvent.Snapshot, 1, $"installing a snapshot at index {body.Snapshot.Index}");
+        _eventLog.Log(LogEvent.Snapshot, Severity.Info, $"installing a snapshot at index {body.Snapshot.Index}");
         _compactor.OnInstalling();
         _state.BeginInstall();
         History.Restore(body.Snapshot, _store.Snapshots.TrailerOf(body));

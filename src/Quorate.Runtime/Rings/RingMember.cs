@@ -56,7 +56,7 @@ public sealed class RingMember : IMemberKind
             _mismatchLogged = true;
             _member!.Notes.Log(
                 LogEvent.Waiting,
-                2,
+                Severity.Warning,
                 $"member {from.Id.Value} is trying to form a cluster because it was started without "
                     + "--totem agreed; this member ignores the attempt"
             );

@@ -133,7 +133,7 @@ internal sealed class EntryDispatcher(
                 _table.Advance(m, default);
 #endif
         if (isOwn)
-            context.Log.Log(LogEvent.Configuration, 1, $"configuration at index {context.AppliedIndex}: {configuration}");
+            context.Log.Log(LogEvent.Configuration, Severity.Info, $"configuration at index {context.AppliedIndex}: {configuration}");
     }
 
     /// <summary>

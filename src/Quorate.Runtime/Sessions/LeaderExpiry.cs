@@ -120,7 +120,7 @@ internal sealed class LeaderExpiry(
                 continue;
             ExpiredCount++;
             if (s != context.Table.HoldBack)
-                context.Log.Log(LogEvent.SessionExpired, 1, $"session 0x{s.Id:x} expires");
+                context.Log.Log(LogEvent.SessionExpired, Severity.Info, $"session 0x{s.Id:x} expires");
             budget -= proposals.ProposeCommand();
             if (!prepare.IsEnding)
                 continue;

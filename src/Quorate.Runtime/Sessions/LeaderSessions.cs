@@ -45,12 +45,12 @@ internal sealed class LeaderSessions(
         _nextOwn = window.FirstNumber;
         _nextHeartbeat = _coreWokeAt = context.NowMicros;
         expiry.BeginTerm(loss);
-        context.Log.Log(LogEvent.Leading, 1, $"leading: term {term} started at index {context.AppliedIndex}");
+        context.Log.Log(LogEvent.Leading, Severity.Info, $"leading: term {term} started at index {context.AppliedIndex}");
     }
 
     public void Close()
     {
-        context.Log.Log(LogEvent.NotLeading, 1, $"no longer leading: term {prepare.Term}");
+        context.Log.Log(LogEvent.NotLeading, Severity.Info, $"no longer leading: term {prepare.Term}");
         prepare.Close();
         streams.Clear();
         proposals.Pending.Clear();

@@ -61,7 +61,7 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
         if (!_differenceLogged)
             context.Log.Log(
                 LogEvent.Setting,
-                2,
+                Severity.Warning,
                 "this member's settings for the ZooKeeper tree differ from the cluster's: "
                     + "the cluster's settings apply until every member is restarted with the same new settings"
             );
@@ -98,7 +98,7 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
             return;
         Activate(next);
         _table.SetSettings(next, BitConverter.ToUInt32(next, 4));
-        context.Log.Log(LogEvent.Setting, 1, $"the cluster now uses the ZooKeeper settings of member {command.Member}");
+        context.Log.Log(LogEvent.Setting, Severity.Info, $"the cluster now uses the ZooKeeper settings of member {command.Member}");
     }
 
     /// <summary>Passes the settings to validation. Stops the member if it does not know them, because its state would diverge.</summary>

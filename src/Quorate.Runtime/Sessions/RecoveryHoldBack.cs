@@ -23,7 +23,7 @@ internal sealed class RecoveryHoldBack(SessionContext context, MemberStreams str
         _logged = true;
         context.Log.Log(
             LogEvent.NotServing,
-            2,
+            Severity.Warning,
             $"the cluster was restored or recovered: clients are refused for "
                 + $"{seconds} s, until every lock that the lost members may have granted has timed out"
         );

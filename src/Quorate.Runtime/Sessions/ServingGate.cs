@@ -71,7 +71,7 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
         {
             context.Log.Log(
                 LogEvent.Serving,
-                1,
+                Severity.Info,
                 $"serving clients: term {context.Status.Term}, leader {context.Status.Leader}, applied {context.AppliedIndex}"
             );
             return;
@@ -80,9 +80,13 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
         Rules.Reached(Rule.HungUpUnnamed, !context.IsConfigured);
         Rules.Reached(Rule.HungUpBehindItsProof, HasProof && context.IsConfigured && !_suspended);
         if (context.Mesh.Partition != 0 && context.Configuration.Members.All(member => member.Id != context.Self))
-            context.Log.Log(LogEvent.NotServing, 1, "no longer serving: the replica on this member was removed by a move or a resize");
+            context.Log.Log(
+                LogEvent.NotServing,
+                Severity.Info,
+                "no longer serving: the replica on this member was removed by a move or a resize"
+            );
         else
-            context.Log.Log(LogEvent.NotServing, 2, $"not serving: {DescribeCause()}");
+            context.Log.Log(LogEvent.NotServing, Severity.Warning, $"not serving: {DescribeCause()}");
         clients.DisconnectAll(NotServingReason);
         if (window.Share is not null && !HasProof)
             window.EmptyAbandonedWrites();

@@ -388,7 +388,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             return;
         _member!.Notes.Log(
             LogEvent.Setting,
-            2,
+            Severity.Warning,
             "server.N: the lines that this member was started with differ from the recorded "
                 + $"configuration, {string.Join(',', recorded.AsEnumerable())}. The recorded configuration applies; update the file, "
                 + "or change the membership with `quorate members add`, `promote` and `remove`"
@@ -404,7 +404,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         string list = string.Join(",", listed.OrderBy(m => m.Id).Select(m => $"{m.Id.Value}={m.Address}"));
         _member!.Notes.Log(
             LogEvent.Setting,
-            2,
+            Severity.Warning,
             $"members: this member was started with the list {list}, but the recorded "
                 + $"configuration is {Configuration}. The recorded configuration applies, and the list only supplies addresses"
         );

@@ -41,7 +41,7 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
             if (Healed || node.DamageLevel != Harm.Disk)
                 return;
             EndFor(node, power: false, 10_000 + Random.Below(100_000));
-            node.Note(1, "its own disk is mounted again");
+            node.Note(Severity.Info, "its own disk is mounted again");
             node.Disk = disk;
         });
     }

@@ -100,9 +100,9 @@ internal sealed class ConvergentNode : IGossipHost, IEventLog
         _world.Send(this, peer, (GossipMessage)message[0], frame.Written.ToArray());
     }
 
-    public void Log(LogEvent kind, int level, string text)
+    public void Log(LogEvent kind, Severity level, string text)
     {
-        if (kind == LogEvent.PartitionClosed && level == 0)
+        if (kind == LogEvent.PartitionClosed && level == Severity.Debug)
             throw new BreachException("GroupsStayOpen", $"n{Number}: {text}");
     }
 

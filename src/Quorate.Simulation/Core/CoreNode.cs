@@ -207,7 +207,7 @@ internal sealed partial class CoreNode : PacketNode
             if (_store.Failed is { } failed)
             {
                 // storage.md §2.5: a failed write stops the member.
-                Note(3, $"stops: {failed.Message}");
+                Note(Severity.Error, $"stops: {failed.Message}");
                 _world.OnStopped(this);
                 return false;
             }

@@ -42,7 +42,7 @@ internal abstract class LossyFaults<TNode>(
 
     protected override void Started(TNode node)
     {
-        node.Note(1, $"starts: run {node.Run}, log {node.Log.Map.BeginIndex}..{node.Log.Map.Last}");
+        node.Note(Severity.Info, $"starts: run {node.Run}, log {node.Log.Map.BeginIndex}..{node.Log.Map.Last}");
         node.NotifyLinks(Machines);
     }
 

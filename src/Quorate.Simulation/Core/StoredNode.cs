@@ -42,7 +42,7 @@ internal abstract class StoredNode : SimMachine
         Begin();
     }
 
-    public override void Note(int level, string text)
+    public override void Note(Severity level, string text)
     {
         Timeline?.Happens("n" + Number, Picture.TimelineMarkKind.Note, _schedule.NowMicros, text);
         if (_trace.Verbose)

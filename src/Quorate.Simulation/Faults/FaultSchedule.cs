@@ -181,7 +181,7 @@ internal abstract class FaultSchedule<TMachine> : FaultScheduler
         if (!machine.Alive)
             return false;
         Trace.Add(Schedule.NowMicros, 4, machine.Number, power ? 1 : 0);
-        machine.Note(1, power ? "loses power" : "is killed");
+        machine.Note(Severity.Info, power ? "loses power" : "is killed");
         if (power)
             machine.LosePower();
         else
@@ -309,7 +309,7 @@ internal abstract class FaultSchedule<TMachine> : FaultScheduler
 
     private void EndStart(TMachine machine, string reason, bool power)
     {
-        machine.Note(1, reason);
+        machine.Note(Severity.Info, reason);
         if (power)
             machine.LosePower();
         else
@@ -388,7 +388,7 @@ internal abstract class FaultSchedule<TMachine> : FaultScheduler
         EndFor(machine, power: true, 1_000 + Random.Below(Plan.Pace * 300_000));
         for (int tries = 0; tries < 4 && machine.DamageLevel == Harm.None; tries++)
             machine.DamageLevel = DiskDamage.Inject(machine.Disk, machine.Directory, ref Random);
-        machine.Note(1, $"has damage: {machine.DamageLevel}");
+        machine.Note(Severity.Info, $"has damage: {machine.DamageLevel}");
         if (machine.DamageLevel != Harm.None)
             MarkAsDamaged(machine, machine.DamageLevel);
     }

@@ -64,13 +64,13 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
     public Action? Stopped { get; set; }
 
     /// <summary>Logs an event. Peer disconnects and reconnects are caused by the scenario, whose transcript already shows them.</summary>
-    void IEventLog.Log(LogEvent kind, int level, string text)
+    void IEventLog.Log(LogEvent kind, Severity level, string text)
     {
         if (kind is not (LogEvent.MemberGone or LogEvent.MemberLinked))
             Note(level, text);
     }
 
-    public abstract void Note(int level, string text);
+    public abstract void Note(Severity level, string text);
 
     /// <summary>Starts the process from its disk. Exceptions from startup, including <see cref="SimCrash"/>, propagate.</summary>
     public void Start()

@@ -75,7 +75,7 @@ internal sealed class FenceClient(SimFabric fabric, IReadOnlyList<string> server
     public void Send(int partition, TransactionOperation operation, Action<ByteWriter> arguments, Action<AnswerCode, byte[]> done) =>
         Post(partition, core => core.Commands.Submit(new TransactionCommand(operation, arguments, done) { WaitsIndefinitely = true }));
 
-    public void Log(LogEvent kind, int level, string text)
+    public void Log(LogEvent kind, Severity level, string text)
     {
         if (Fabric.Trace.Verbose)
             Fabric.Trace.Line(Micros, "client " + Network.Number, text);
@@ -156,7 +156,8 @@ internal sealed class FenceClient(SimFabric fabric, IReadOnlyList<string> server
             client.Post(partition, core => core.Waiters.Leave(this));
         }
 
-        protected internal override void OnGranted() => client.Log(LogEvent.ClientWork, 1, $"holds {wanted} with token 0x{Token:x}");
+        protected internal override void OnGranted() =>
+            client.Log(LogEvent.ClientWork, Severity.Info, $"holds {wanted} with token 0x{Token:x}");
 
         protected internal override void OnEnded(WaitFailure end, string reason) => IsOver = true;
 

@@ -106,7 +106,7 @@ internal sealed class FenceCluster : IMemberWorld
         return digests;
     }
 
-    public void OnLogged(SimMember member, int level, string text)
+    public void OnLogged(SimMember member, Severity level, string text)
     {
         if (Fabric.Trace.Verbose)
             Fabric.Trace.Line(Schedule.NowMicros, "n" + member.Number, text);

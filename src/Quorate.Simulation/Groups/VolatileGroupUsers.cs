@@ -74,7 +74,7 @@ internal sealed class VolatileGroupUsers
             WakeSoon();
         }
 
-        public void Log(LogEvent kind, int level, string text) => TraceLine(text);
+        public void Log(LogEvent kind, Severity level, string text) => TraceLine(text);
 
         private void TraceLine(string text)
         {

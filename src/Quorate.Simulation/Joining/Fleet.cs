@@ -190,11 +190,11 @@ internal sealed class Fleet : IMemberWorld
                 throw new BreachException("Progress", $"timed out waiting until {what}: {EndOfLog()}");
     }
 
-    public void OnLogged(SimMember member, int level, string text)
+    public void OnLogged(SimMember member, Severity level, string text)
     {
-        Fabric.Trace.Add(Schedule.NowMicros, 1, member.Number, level);
+        Fabric.Trace.Add(Schedule.NowMicros, 1, member.Number, (int)level);
         Fabric.Trace.Line(Schedule.NowMicros, $"n{member.Number}", text);
-        if (level > 0 && !text.Contains("snapshot") && !text.Contains("disconnected"))
+        if (level > Severity.Debug && !text.Contains("snapshot") && !text.Contains("disconnected"))
             LogLines.Add($"{Schedule.NowMicros / 1_000} ms n{member.Number}({member.Instance?.Id.Value}) {text}");
     }
 

@@ -110,7 +110,7 @@ internal sealed partial class PbftNode
         _captured.Clear();
         Damaged = false;
         Restore(body);
-        Note(1, $"installed the snapshot at {Applied}");
+        Note(Severity.Info, $"installed the snapshot at {Applied}");
     }
 
     /// <summary>Returns the content of an outgoing part.</summary>

@@ -132,9 +132,9 @@ internal sealed class ScaleCluster : IMemberWorld
         return digests;
     }
 
-    public void OnLogged(SimMember member, int level, string text)
+    public void OnLogged(SimMember member, Severity level, string text)
     {
-        if (level > 0 && Fabric.Trace.Verbose)
+        if (level > Severity.Debug && Fabric.Trace.Verbose)
             Fabric.Trace.Line(Schedule.NowMicros, "n" + member.Number, text);
     }
 
@@ -174,7 +174,7 @@ internal sealed class ScaleCluster : IMemberWorld
                 if (isDone(leader.Member.Sessions.Configuration.Find(IdOf(of))))
                     return true;
                 leader.Member.Changes.Execute(change, IdOf(of), of.PeerAddress, answer =>
-                    OnLogged(leader, 1, $"{change} n{of.Number}: {answer?.Text ?? "done"}")
+                    OnLogged(leader, Severity.Info, $"{change} n{of.Number}: {answer?.Text ?? "done"}")
                 );
                 leader.WakeAfter(1);
                 return false;

@@ -164,7 +164,7 @@ internal sealed partial class ScriptedWorld : IMemberWorld
 
     public int LongestTimeoutMillis(SimMember member) => _longest.GetValueOrDefault(member.Number, SimMember.LongestTimeoutMillis);
 
-    public void OnLogged(SimMember member, int level, string text)
+    public void OnLogged(SimMember member, Severity level, string text)
     {
         if (_trace.Verbose)
             _trace.Line(Schedule.NowMicros, NameOf(member), text);

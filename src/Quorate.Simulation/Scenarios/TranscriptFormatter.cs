@@ -7,7 +7,7 @@ namespace Quorate.Simulation.Scenarios;
 /// <summary>Selects and formats the log events of a transcript. It omits numbers that depend on the encoding.</summary>
 internal static class TranscriptFormatter
 {
-    public static string? Of(ScriptedWorld world, SimMember member, int level, string text)
+    public static string? Of(ScriptedWorld world, SimMember member, Severity level, string text)
     {
         if (After(text, "serving clients:") is not null)
             return "serves";
@@ -17,21 +17,21 @@ internal static class TranscriptFormatter
             return "leads no more";
         if (After(text, "session 0x") is { } expires && expires.EndsWith(" expires", StringComparison.Ordinal))
             return $"lets {world.OwnerOf(Hex(expires[..^8]))}'s session expire";
-        if (level == 1 && After(text, "configuration at ") is not null)
+        if (level == Severity.Info && After(text, "configuration at ") is not null)
             return world.Leads(member) ? $"has the configuration {world.ConfigurationOf(member)}" : null;
         if (After(text, "installing a snapshot") is not null)
             return "installs a snapshot";
         if (After(text, "damaged entry repaired") is not null)
             return "gets a damaged entry back";
         if (
-            level == 1
+            level == Severity.Info
             && (
                 text.EndsWith("has free space again", StringComparison.Ordinal)
                 || text.StartsWith("transferring leadership to", StringComparison.Ordinal)
             )
         )
             return text;
-        return level >= 2 ? Plain(text) : null;
+        return level >= Severity.Warning ? Plain(text) : null;
     }
 
     /// <summary>Removes ids, offsets and indexes.</summary>

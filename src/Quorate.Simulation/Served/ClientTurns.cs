@@ -84,7 +84,7 @@ internal abstract class SingleCoreClient : ClientTurns, IEventLog
     protected string TraceName { get; }
     protected ClientCore Core { get; }
 
-    public void Log(LogEvent kind, int level, string text)
+    public void Log(LogEvent kind, Severity level, string text)
     {
         if (Fabric.Trace.Verbose)
             Fabric.Trace.Line(Micros, TraceName, text);

@@ -59,7 +59,7 @@ internal interface IMemberWorld
     /// <summary>Bytes of journal that stay in memory.</summary>
     long RecentBytes => 32L * 1024 * 1024;
 
-    void OnLogged(SimMember member, int level, string text);
+    void OnLogged(SimMember member, Severity level, string text);
 
     /// <summary>Called when a member has applied a position.</summary>
     void OnApplied(SimMember member, long index) { }

@@ -161,7 +161,7 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
         Sessions.Find(partition)
         ?? Sessions.Open(partition, ServersOf?.Invoke(partition) ?? servers, SessionMillis, seed + (ulong)partition);
 
-    public void Log(LogEvent kind, int level, string text)
+    public void Log(LogEvent kind, Severity level, string text)
     {
         if (Fabric.Trace.Verbose)
             Fabric.Trace.Line(Micros, name, text);

@@ -145,7 +145,7 @@ internal sealed partial class ServedFaults
     private void Ask(SimMember leader, MembershipChange change, SimMember member)
     {
         leader.Member.Membership.Change(change, new ReplicaId((byte)member.Number), member.PeerAddress, wrong =>
-            leader.Note(1, $"members {change} n{member.Number}: {wrong?.Text ?? "done"}")
+            leader.Note(Severity.Info, $"members {change} n{member.Number}: {wrong?.Text ?? "done"}")
         );
         leader.WakeAfter(1);
     }

@@ -199,7 +199,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
 
     protected override SimDisk NewDisk() => world.Plan.NewDisk(world.NextSeed());
 
-    protected override void Started(SimMember member) => member.Note(1, $"starts: run {member.Member.Store.Identity.Run}");
+    protected override void Started(SimMember member) => member.Note(Severity.Info, $"starts: run {member.Member.Store.Identity.Run}");
 
     /// <summary>
     /// Sometimes deletes the mapped storage of a killed member, so that it loses its votes there without a reboot (partitions.md §4.6).
@@ -208,7 +208,7 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     {
         if (power || Healed || !member.Disk.HasFolder(MappedFolder) || !Random.Chance(0.3))
             return;
-        member.Note(1, $"loses {MappedFolder}");
+        member.Note(Severity.Info, $"loses {MappedFolder}");
         member.Disk.RemoveFolder(MappedFolder);
         Count(FaultKind.DiskLost);
     }

@@ -218,7 +218,7 @@ internal sealed class ServedWorld : IMemberWorld
 
     public IReadOnlyList<(ReplicaId Id, string Address)> ListedFor(SimMember member) => Listed;
 
-    public void OnLogged(SimMember member, int level, string text)
+    public void OnLogged(SimMember member, Severity level, string text)
     {
         Trace.Timeline?.Happens("n" + member.Number, Picture.TimelineMarkKind.Note, Schedule.NowMicros, text);
         if (Trace.Verbose)

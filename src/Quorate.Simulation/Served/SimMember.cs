@@ -128,7 +128,7 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 
     protected override Picture.RunTimeline? Timeline => _world.Fabric.Trace.Timeline;
 
-    public override void Note(int level, string text) => _world.OnLogged(this, level, text);
+    public override void Note(Severity level, string text) => _world.OnLogged(this, level, text);
 
     public IStateMachine CreateMachine() =>
         new PartitionStateMachine(
@@ -229,7 +229,7 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     {
         if (_retiringUntil != 0)
             return;
-        Note(1, "is told to stop");
+        Note(Severity.Info, "is told to stop");
         _retiringUntil = Now.Micros + HandOverMicros;
         Member.Retire();
         WakeAfter(1);
@@ -276,7 +276,7 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         IsWorking = false;
         if (member.ForcedStop is { } forced)
         {
-            Note(3, $"stops: {forced.Message}");
+            Note(Severity.Error, $"stops: {forced.Message}");
             _world.OnStopped(this);
             return;
         }

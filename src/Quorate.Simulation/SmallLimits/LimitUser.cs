@@ -87,7 +87,7 @@ internal sealed class LimitUser
         ];
         foreach (var (activity, steps) in phases)
         {
-            _caller.Log(LogEvent.ClientWork, 1, _activity = activity);
+            _caller.Log(LogEvent.ClientWork, Severity.Info, _activity = activity);
             foreach (var step in steps)
                 yield return step;
         }

@@ -154,7 +154,7 @@ internal sealed class ScriptedTypedClient : ClientTurns, IScriptedClient, IEvent
         Print(what);
     }
 
-    void IEventLog.Log(LogEvent kind, int level, string text)
+    void IEventLog.Log(LogEvent kind, Severity level, string text)
     {
         if (kind == LogEvent.ClientConnected)
         {

@@ -175,7 +175,7 @@ internal sealed class TypedClient : ClientTurns, IServedClient, IEventLog
             _world.Trace.Line(_world.Schedule.NowMicros, "c" + Number, what);
     }
 
-    void IEventLog.Log(LogEvent kind, int level, string text)
+    void IEventLog.Log(LogEvent kind, Severity level, string text)
     {
         TraceLine(text);
         _world.Trace.Add(_world.Schedule.NowMicros, 8, Number, (long)kind);

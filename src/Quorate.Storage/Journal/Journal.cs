@@ -200,7 +200,7 @@ internal sealed class Journal
         if (work.Failure is { } failure)
         {
             _failed = failure;
-            _eventLog.Log(LogEvent.DiskFailed, 3, $"the journal could not be written: {failure.Message}; this member stops");
+            _eventLog.Log(LogEvent.DiskFailed, Severity.Error, $"the journal could not be written: {failure.Message}; this member stops");
         }
         return true;
     }

@@ -33,5 +33,5 @@ internal sealed class JournalReads(IDisk disk, IEventLog eventLog, SegmentRing r
         work.Owner.Arrived();
     }
 
-    public void LogDamage(string text) => eventLog.Log(LogEvent.Damage, 3, text);
+    public void LogDamage(string text) => eventLog.Log(LogEvent.Damage, Severity.Error, text);
 }

@@ -237,7 +237,7 @@ internal sealed class SegmentRing(IDisk disk, StorageOptions options, IEventLog 
         {
             Rules.Reached(Rule.NoRoomForASegment);
             if (!_cannotCreate)
-                eventLog.Log(LogEvent.NoRoom, 2, $"the next journal segment cannot be created: {work.Failure?.Message}");
+                eventLog.Log(LogEvent.NoRoom, Severity.Warning, $"the next journal segment cannot be created: {work.Failure?.Message}");
             _cannotCreate = true;
         }
         _creating = null;

@@ -71,7 +71,11 @@ internal sealed partial class SnapshotStore
             if (bad is not null && log.BaseLost)
                 damage.Add(bad);
             else if (bad is not null)
-                _eventLog.Log(LogEvent.Damage, 2, $"{bad}; no data is lost, because the state can be restored without this snapshot");
+                _eventLog.Log(
+                    LogEvent.Damage,
+                    Severity.Warning,
+                    $"{bad}; no data is lost, because the state can be restored without this snapshot"
+                );
             if (log.BaseLost)
                 continue; // keep the files as evidence
             foreach (var c in rest)

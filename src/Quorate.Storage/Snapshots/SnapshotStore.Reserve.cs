@@ -102,7 +102,7 @@ internal sealed partial class SnapshotStore
         if (!_journal.Ring.ReserveShort)
             _eventLog.Log(
                 LogEvent.NoRoom,
-                2,
+                Severity.Warning,
                 $"the disk space reserved for snapshots cannot be increased to {work.Bytes} bytes: {work.Failure.Message}"
             );
         bool isShort = _reserve is null || _reserveBytes < ReserveNeeded;

@@ -285,7 +285,7 @@ internal sealed partial class SnapshotStore
                 if (read.Length == 0)
                     _eventLog.Log(
                         LogEvent.Damage,
-                        3,
+                        Severity.Error,
                         string.Create(
                             System.Globalization.CultureInfo.InvariantCulture,
                             $"partition {read.File.Partition}: the snapshot at {read.File.Identity.Index} was damaged after it was stored: "
@@ -308,7 +308,7 @@ internal sealed partial class SnapshotStore
                 _purges.Remove(purge.Partition);
                 _eventLog.Log(
                     LogEvent.DiskFailed,
-                    2,
+                    Severity.Warning,
                     $"old snapshots of partition {purge.Partition} could not be deleted: {purge.Failure.Message}; retrying"
                 );
                 return true;

@@ -104,7 +104,7 @@ internal sealed class EventLoop : IDisposable
     private void ReportFailure()
     {
         if (Failure is not null)
-            _eventLog.Log(LogEvent.Stopped, 3, "the event loop stopped: " + Failure);
+            _eventLog.Log(LogEvent.Stopped, Severity.Error, "the event loop stopped: " + Failure);
         if (Failure?.GetBaseException() is OutOfMemoryException)
             OutOfMemory.WaitForHeadroom();
     }
@@ -164,7 +164,7 @@ internal sealed class EventLoop : IDisposable
             return false;
         _eventLog.Log(
             LogEvent.SlowTurn,
-            2,
+            Severity.Warning,
             $"this member's event loop had nothing to do for {EmptyTurns} turns in a row: this is a bug, please report it"
         );
         return true;
@@ -189,6 +189,6 @@ internal sealed class EventLoop : IDisposable
         string others = _slowUnlogged == 0 ? "" : $"; earlier slow turns not logged: {_slowUnlogged}";
         _slowLoggedAt = now;
         _slowUnlogged = 0;
-        _eventLog.Log(LogEvent.SlowTurn, 2, Watch.Describe(began, now) + others);
+        _eventLog.Log(LogEvent.SlowTurn, Severity.Warning, Watch.Describe(began, now) + others);
     }
 }

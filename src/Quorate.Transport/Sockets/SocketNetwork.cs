@@ -261,7 +261,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         if (_loggedAt != 0 && Now - _loggedAt < 10_000_000)
             return;
         _loggedAt = Now;
-        eventLog.Log(LogEvent.ConnectionRefused, 2, text);
+        eventLog.Log(LogEvent.ConnectionRefused, Severity.Warning, text);
     }
 
     /// <summary>

@@ -22,7 +22,11 @@ internal static class Ticker
                 catch (Exception failure) when (failure is not OutOfMemoryException)
                 {
                     if (!isFailing)
-                        eventLog.Log(LogEvent.HostResources, 3, $"the periodic work of {name} failed, and is repeated: {failure}");
+                        eventLog.Log(
+                            LogEvent.HostResources,
+                            Severity.Error,
+                            $"the periodic work of {name} failed, and is repeated: {failure}"
+                        );
                     isFailing = true;
                 }
             }

@@ -17,13 +17,13 @@ internal sealed class HandshakeFailureLog(IEventLog eventLog, bool areMembers)
     public void LogUnused(string from, CloseReason? failure)
     {
         if (failure is { } reason)
-            Log(from, reason.Text, reason.Kind == CloseKind.Tls ? 2 : 1);
+            Log(from, reason.Text, reason.Kind == CloseKind.Tls ? Severity.Warning : Severity.Info);
         else
-            Log(from, TlsErrors.ClosedAfterHandshake, areMembers ? 0 : 1);
+            Log(from, TlsErrors.ClosedAfterHandshake, areMembers ? Severity.Debug : Severity.Info);
     }
 
     /// <summary>Logs a failure unless its reason, which must not vary between occurrences, was logged recently.</summary>
-    public void Log(string from, string reason, int level = 2)
+    public void Log(string from, string reason, Severity level = Severity.Warning)
     {
         int skipped = 0;
         lock (_logged)

@@ -92,7 +92,11 @@ internal sealed class TlsNetwork(SocketNetwork network, PortHandshakes handshake
             Endpoints.Disconnect(socket);
             // Port probes connect and disconnect without sending anything, so they are logged only at debug level.
             if (!_thread.IsStopping)
-                notes.Log(from, failure.Message, failure is SocketException or TlsException { Kind: CloseKind.Closed } ? 0 : 2);
+                notes.Log(
+                    from,
+                    failure.Message,
+                    failure is SocketException or TlsException { Kind: CloseKind.Closed } ? Severity.Debug : Severity.Warning
+                );
         }
         finally
         {

@@ -53,9 +53,9 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
         return true;
     }
 
-    public void EndHandshake() => Abort(1, ClosingReasons.HandshakeTimeout);
+    public void EndHandshake() => Abort(Severity.Info, ClosingReasons.HandshakeTimeout);
 
-    public void Revoke() => Abort(2, ClosingReasons.Revoked);
+    public void Revoke() => Abort(Severity.Warning, ClosingReasons.Revoked);
 
     public void OnConnected(Connection connection)
     {
@@ -81,7 +81,7 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
             || _cut.Pending is not null;
         RestartIdleTimeout();
         if (broken || isEarly || !Handle(frame))
-            Abort(2, ClosingReasons.Undecodable);
+            Abort(Severity.Warning, ClosingReasons.Undecodable);
         return end;
     }
 
@@ -97,7 +97,7 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
     public void Poll(Instant now)
     {
         if (now.Micros >= _idleAt)
-            Abort(2, "its backup made no request in time");
+            Abort(Severity.Warning, "its backup made no request in time");
         if (_cut.Pending is not { } request)
             return;
         if (request == BackupFrame.FreezeRoot && !MayCopyRoot)
@@ -305,12 +305,12 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
     private void RefuseAndClose(AnswerCode code, string reason, string detail = "")
     {
         Refuse(code, reason + detail);
-        shares.Disconnects.Add(2, reason, ClientAddress.WithPort(Address, own.RemoteAddress), 0, detail);
+        shares.Disconnects.Add(Severity.Warning, reason, ClientAddress.WithPort(Address, own.RemoteAddress), 0, detail);
         Leave();
         own.Close();
     }
 
-    private void Abort(int level, string reason)
+    private void Abort(Severity level, string reason)
     {
         if (_isClosed)
             return;

@@ -106,7 +106,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
         {
             eventLog.Log(
                 LogEvent.MemberOutdated,
-                2,
+                Severity.Warning,
                 $"member {id} runs an older release, but this cluster already requires release "
                     + "0.2.0. Typed commands fail when that member is the leader or must execute them. Upgrade that member"
             );
@@ -116,7 +116,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
         {
             eventLog.Log(
                 LogEvent.MemberOutdated,
-                2,
+                Severity.Warning,
                 $"member {id} runs an older release, which does not support partition "
                     + "groups: it cannot host any, and no group can be created, moved or deleted while it is the leader. "
                     + "Upgrade that member"
@@ -125,7 +125,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
         }
         eventLog.Log(
             LogEvent.MemberOutdated,
-            2,
+            Severity.Warning,
             $"member {id} runs an older release, and this cluster uses typed primitives, which that "
                 + "release cannot read. Each time that member starts, it stops at the first log entry that uses them. "
                 + $"Upgrade member {id} and restart it with the same data directory"

@@ -142,11 +142,11 @@ internal abstract class FramedConnection : PacedConnection
         if (_stage == Stage.Gone)
             return;
         WriteClosing(reason + detail);
-        Refuse(2, reason, detail);
+        Refuse(Severity.Warning, reason, detail);
     }
 
     /// <summary>Closes the connection. A client that reads its output receives the reason, so that it can log it too.</summary>
-    internal override void Disconnect(int level, string reason, string detail = "")
+    internal override void Disconnect(Severity level, string reason, string detail = "")
     {
         if (_stage == Stage.Gone)
             return;
@@ -169,7 +169,7 @@ internal abstract class FramedConnection : PacedConnection
         }
         Pacing?.SendAll();
         WriteClosing(ClosingReasons.SessionRevoked);
-        Refuse(1, ClosingReasons.SessionRevoked, "");
+        Refuse(Severity.Info, ClosingReasons.SessionRevoked, "");
     }
 
     internal void WriteClosing(string reason)

@@ -61,13 +61,13 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     public void Revoke()
     {
         BeginTurn();
-        Disconnect(2, ClosingReasons.Revoked);
+        Disconnect(Severity.Warning, ClosingReasons.Revoked);
     }
 
     public override void OnClosed(Connection connection, CloseReason reason)
     {
         if (_stage == Stage.Open && !IsEndingSession)
-            _shares.Disconnects.Add(1, ClosingReasons.Disconnected, Remote, _sessionId, ": " + reason);
+            _shares.Disconnects.Add(Severity.Info, ClosingReasons.Disconnected, Remote, _sessionId, ": " + reason);
         try
         {
             Leave();
@@ -240,9 +240,9 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
             _connection.Again();
         }
         else if (result == LoginResult.Busy)
-            RefuseHello(HandshakeResult.NotServing, 2, ClosingReasons.LoginsBusy);
+            RefuseHello(HandshakeResult.NotServing, Severity.Warning, ClosingReasons.LoginsBusy);
         else
-            RefuseHello(HandshakeResult.NotAllowed, 2, ClosingReasons.WrongUser, $": {user}");
+            RefuseHello(HandshakeResult.NotAllowed, Severity.Warning, ClosingReasons.WrongUser, $": {user}");
     }
 
     private bool HandleHello(ref ByteReader r)
@@ -252,7 +252,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         {
             RefuseHello(
                 HandshakeResult.OtherVersion,
-                2,
+                Severity.Warning,
                 ClosingReasons.OtherVersion,
                 $": {version}, and this member speaks {TypedFrames.Version}"
             );
@@ -266,17 +266,17 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         if (r.Failed || !r.AtEnd || timeout <= 0)
             return false;
         if (!_sessions.Serving)
-            RefuseHello(HandshakeResult.NotServing, 1, _sessions.NotServingReason);
+            RefuseHello(HandshakeResult.NotServing, Severity.Info, _sessions.NotServingReason);
         else if (session == 0 && !_sessions.AcceptsSessions)
-            RefuseHello(HandshakeResult.NotServing, 2, ClosingReasons.DiskFull);
+            RefuseHello(HandshakeResult.NotServing, Severity.Warning, ClosingReasons.DiskFull);
         else if (Access.Authenticate() is { } unknownUser)
-            RefuseHello(HandshakeResult.NotAllowed, 2, ClosingReasons.NoUser, unknownUser);
+            RefuseHello(HandshakeResult.NotAllowed, Severity.Warning, ClosingReasons.NoUser, unknownUser);
         else if (session != 0 && !Access.MayResume(Frontend.Store, session))
             RefuseResumption();
         else if (UpgradePendingReason is { } reason)
-            RefuseHello(HandshakeResult.NotYet, 2, ClosingReasons.TypedUnavailable, ": " + reason);
+            RefuseHello(HandshakeResult.NotYet, Severity.Warning, ClosingReasons.TypedUnavailable, ": " + reason);
         else if (session == 0 && _sessions.RefuseSession(this, _shares.Limits.Negotiate(timeout), IsOperator) is { } full)
-            RefuseHello(HandshakeResult.NotServing, 2, full);
+            RefuseHello(HandshakeResult.NotServing, Severity.Warning, full);
         if (_stage == Stage.Gone)
             return true;
         _stage = Stage.Handshaking;
@@ -294,7 +294,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     private bool IsOperator => ClientAddress.IsLocal(Address) || Access.ManagesEverything;
 
     /// <summary>Answers the Hello with a refusal and closes the connection.</summary>
-    private void RefuseHello(HandshakeResult result, int level, string reason, string detail = "")
+    private void RefuseHello(HandshakeResult result, Severity level, string reason, string detail = "")
     {
         int start = TypedFrames.Begin(Out, (byte)MemberFrame.Welcome);
         Out.Byte((byte)result);
@@ -306,7 +306,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     }
 
     /// <summary>This refusal makes a client give up what it holds and begin a new session. The old session expires.</summary>
-    private void RefuseResumption() => RefuseHello(HandshakeResult.WrongPassword, 2, ClosingReasons.NeedsLogin);
+    private void RefuseResumption() => RefuseHello(HandshakeResult.WrongPassword, Severity.Warning, ClosingReasons.NeedsLogin);
 
     private string? UpgradePendingReason
     {
@@ -331,11 +331,11 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         {
             bool wrong = result.Status == AttachStatus.WrongPassword;
             if (wrong)
-                RefuseHello(HandshakeResult.WrongPassword, 1, ClosingReasons.WrongPassword);
+                RefuseHello(HandshakeResult.WrongPassword, Severity.Info, ClosingReasons.WrongPassword);
             else if (result.Status == AttachStatus.Revoked)
-                RefuseHello(HandshakeResult.UnknownSession, 1, ClosingReasons.SessionRevoked);
+                RefuseHello(HandshakeResult.UnknownSession, Severity.Info, ClosingReasons.SessionRevoked);
             else
-                RefuseHello(HandshakeResult.UnknownSession, 1, ClosingReasons.UnknownSession);
+                RefuseHello(HandshakeResult.UnknownSession, Severity.Info, ClosingReasons.UnknownSession);
             return;
         }
         if (!Access.MayResume(Frontend.Store, result.Session)) // this member's state may have been outdated at the Hello

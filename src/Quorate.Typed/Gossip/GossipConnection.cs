@@ -50,9 +50,9 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         return true;
     }
 
-    public void EndHandshake() => Close(1, ClosingReasons.HandshakeTimeout);
+    public void EndHandshake() => Close(Severity.Info, ClosingReasons.HandshakeTimeout);
 
-    public void Revoke() => Close(2, ClosingReasons.Revoked);
+    public void Revoke() => Close(Severity.Warning, ClosingReasons.Revoked);
 
     public void OnConnected(Connection connection)
     {
@@ -100,7 +100,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     {
         if (_isClosed || shares.Memory.HoldInput(ref _buffered, _unhandled + own.Unsent + (_pieces?.Length ?? 0)))
             return _buffered > 0;
-        Close(2, ClientMemory.InputFull);
+        Close(Severity.Warning, ClientMemory.InputFull);
         own.Abort();
         return false;
     }
@@ -330,7 +330,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     private void RefuseHello(long id, AnswerCode code, string reason, string detail)
     {
         AnswerHello(id, code, reason + detail);
-        Close(2, reason, detail);
+        Close(Severity.Warning, reason, detail);
     }
 
     private void AnswerHello(long id, AnswerCode code, string reason)
@@ -350,7 +350,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     }
 
     /// <summary>Closes the connection, and logs why.</summary>
-    private void Close(int level, string reason, string detail = "")
+    private void Close(Severity level, string reason, string detail = "")
     {
         if (!_isClosed)
             shares.Disconnects.Add(level, reason, ClientAddress.WithPort(Address, own.RemoteAddress), 0, detail);

@@ -28,10 +28,10 @@ internal sealed class GossipGroup(string name, uint epoch, ConvergentCore core, 
         Failure = $"{failure.GetType().Name}: {failure.Message.ReplaceLineEndings(" ")}";
         eventLog.Log(
             LogEvent.PartitionClosed,
-            3,
+            Severity.Error,
             $"gossip group {name} is closed at this member after an internal failure ({Failure}). "
                 + "The other members still serve it. Restart this member to fetch the group from them"
         );
-        eventLog.Log(LogEvent.PartitionClosed, 0, failure.ToString());
+        eventLog.Log(LogEvent.PartitionClosed, Severity.Debug, failure.ToString());
     }
 }

@@ -209,7 +209,7 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
             if (group.Core is { MayLoseData: true })
                 host.EventLog.Log(
                     LogEvent.Stopping,
-                    2,
+                    Severity.Warning,
                     $"gossip group {group.Name}: no other member confirmed this member's data in time, "
                         + "so some of it may be lost. Stop a member only when its status says that it is safe to stop"
                 );

@@ -72,7 +72,7 @@ internal sealed class ConnectionReads(TypedConnection client)
             client.Charges.ReadBytes = WaitingCapacity;
         }
         else if (kind == ClientFrame.Unwatch)
-            client.Disconnect(2, ClientMemory.InputFull); // an Unwatch cannot be refused
+            client.Disconnect(Severity.Warning, ClientMemory.InputFull); // an Unwatch cannot be refused
         else
             client.RefuseFrame(kind, id, AnswerCode.Busy, ClientMemory.InputFull);
     }

@@ -9,7 +9,7 @@ namespace Quorate.Wire.Tls;
 internal sealed class Certificates
 {
     private readonly TlsFiles _files;
-    private readonly Action<int, string> _log;
+    private readonly Action<Severity, string> _log;
     private readonly Lock _reading = new();
     private string _read;
     private string _seen;
@@ -17,14 +17,14 @@ internal sealed class Certificates
     private volatile TlsIdentity _current;
 
     /// <summary>Loads the files, or throws <see cref="TlsException"/>. Log levels are 1 (information) and 2 (warning).</summary>
-    public Certificates(TlsFiles files, Action<int, string> log)
+    public Certificates(TlsFiles files, Action<Severity, string> log)
     {
         _files = files;
         _log = log;
         _read = _seen = Stamps();
         _current = TlsIdentity.Read(files);
         if (Expired(_current) is { } expiry)
-            log(2, $"{files.Certificate}: {expiry}, so members and clients will reject it");
+            log(Severity.Warning, $"{files.Certificate}: {expiry}, so members and clients will reject it");
     }
 
     /// <summary>Wraps an identity that is in no file, and therefore never changes.</summary>
@@ -70,7 +70,7 @@ internal sealed class Certificates
             _current = next;
             _read = stamps;
             _log(
-                1,
+                Severity.Info,
                 "the certificates were reloaded"
                     + (
                         next.Certificate is { } own
@@ -85,7 +85,7 @@ internal sealed class Certificates
         catch (TlsException error)
         {
             if (_reported != stamps)
-                _log(2, $"a new certificate cannot be used, so the previous one stays in use: {error.Message}");
+                _log(Severity.Warning, $"a new certificate cannot be used, so the previous one stays in use: {error.Message}");
             _reported = stamps;
         }
     }

@@ -189,14 +189,18 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
     private void Abandon(Call call, string reason)
     {
         End(call, call.Step == Step.Committed ? IAudit.Done : "unknown: " + reason);
-        call.Client.Disconnect(2, "the outcome of a reconfig is unknown", ": " + reason);
+        call.Client.Disconnect(Severity.Warning, "the outcome of a reconfig is unknown", ": " + reason);
     }
 
     /// <summary>Refuses an authorized request, and logs the reason because the answer can carry only a code.</summary>
     private void Refuse(Call call, ReconfigResult result)
     {
         string state = call.IsPartial ? "was carried out in part, and must be repeated" : "was not carried out";
-        member.Notes.Log(LogEvent.Configuration, call.IsPartial ? 2 : 1, $"a reconfig from {call.Client.Remote} {state}: {result.Reason}");
+        member.Notes.Log(
+            LogEvent.Configuration,
+            call.IsPartial ? Severity.Warning : Severity.Info,
+            $"a reconfig from {call.Client.Remote} {state}: {result.Reason}"
+        );
         call.Error = call.IsPartial ? ErrorCode.ReconfigInProgress : ErrorOf(result.Outcome);
         End(call, (call.IsPartial || result.Outcome == ReconfigOutcome.Draining ? "started: " : IAudit.Refused) + result.Reason);
     }

@@ -75,13 +75,13 @@ internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connectio
     internal void CountBytes(int bytes) => Spend(bytes);
 
     /// <summary>Closes the connection after the pending output is sent, and logs the reason as a warning.</summary>
-    internal void Reject(string reason, string detail = "") => Refuse(2, reason, detail);
+    internal void Reject(string reason, string detail = "") => Refuse(Severity.Warning, reason, detail);
 
     /// <summary>Closes the connection of a client whose session cannot be attached, which is routine.</summary>
     internal void RejectSession(string reason)
     {
         _stage = Stage.Ending;
-        Refuse(1, reason);
+        Refuse(Severity.Info, reason);
     }
 
     /// <summary>Queues a response that may take several turns. <see cref="StartLongResponse"/> must follow.</summary>
@@ -220,7 +220,7 @@ internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connectio
             _turnBytes += (int)(max - left);
             if (answer.IsTooLong)
             {
-                Disconnect(2, ClosingReasons.ResponseTooLarge);
+                Disconnect(Severity.Warning, ClosingReasons.ResponseTooLarge);
                 return false;
             }
             if (whole)

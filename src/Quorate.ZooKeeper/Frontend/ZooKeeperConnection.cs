@@ -62,7 +62,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
     public override void OnClosed(Connection connection, CloseReason reason)
     {
         if (_stage == Stage.Open && !_inputEnded)
-            _shares.Disconnects.Add(1, ClosingReasons.Disconnected, Remote, _sessionId, ": " + reason);
+            _shares.Disconnects.Add(Severity.Info, ClosingReasons.Disconnected, Remote, _sessionId, ": " + reason);
         Leave();
     }
 
@@ -150,7 +150,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         if (!_sessions.Serving && !IsReadOnly)
         {
             // Check this before the window, which never opens without a leader (sessions.md §6.2).
-            Refuse(1, ClosingReasons.NotServing);
+            Refuse(Severity.Info, ClosingReasons.NotServing);
             return 0;
         }
         if (!IsReadOnly && !_sessions.WindowOpen)
@@ -485,7 +485,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         while (_queue is { Count: > 0 } queue && queue.Head.Kind != ParkedKind.Write && _stage == Stage.Open)
         {
             if (_shares.Backlog.IsOverrun)
-                Disconnect(2, ClientMemory.OutputFull);
+                Disconnect(Severity.Warning, ClientMemory.OutputFull);
             else
                 AnswerHead(queue);
         }

@@ -138,7 +138,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
         }
         // An event cannot wait. Disconnecting changes the watch table, so it follows the loop.
         foreach (var client in _overrun)
-            client.Disconnect(2, ClientMemory.OutputFull);
+            client.Disconnect(Severity.Warning, ClientMemory.OutputFull);
         _overrun.Clear();
     }
 

@@ -58,9 +58,13 @@ internal sealed class BackupSchedule
 
     public void LogWritten(string kind, string path, QuorateBackupResult result)
     {
-        Log(LogEvent.BackupWritten, 1, $"wrote the {kind} backup {path} ({result.Bytes} bytes)");
+        Log(LogEvent.BackupWritten, Severity.Info, $"wrote the {kind} backup {path} ({result.Bytes} bytes)");
         foreach (int id in result.MissingGossipMembers)
-            Log(LogEvent.BackupFailed, 2, $"member {id} could not be read, so gossip writes that only it had are not in the backup");
+            Log(
+                LogEvent.BackupFailed,
+                Severity.Warning,
+                $"member {id} could not be read, so gossip writes that only it had are not in the backup"
+            );
     }
 
     private async Task RunUntilEndedAsync()
@@ -99,7 +103,11 @@ internal sealed class BackupSchedule
             {
                 _outcomes = _outcomes with { Failures = Failures + 1, Failure = failure.Message.ReplaceLineEndings(" ").TrimEnd('.') };
                 pause = AtMostInterval(s_maxRetry);
-                Log(LogEvent.BackupFailed, 3, $"the scheduled backup failed: {Failure}. Retrying in {(int)pause.TotalSeconds} s");
+                Log(
+                    LogEvent.BackupFailed,
+                    Severity.Error,
+                    $"the scheduled backup failed: {Failure}. Retrying in {(int)pause.TotalSeconds} s"
+                );
             }
         }
     }
@@ -150,12 +158,12 @@ internal sealed class BackupSchedule
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or QuorateException)
         {
             // An early retry would only fill the directory faster.
-            Log(LogEvent.BackupFailed, 2, $"old scheduled backups cannot be deleted: {failure.Message}");
+            Log(LogEvent.BackupFailed, Severity.Warning, $"old scheduled backups cannot be deleted: {failure.Message}");
         }
     }
 
     /// <summary>Limits a pause to the range from zero to the interval, whatever the wall clock has done.</summary>
     private TimeSpan AtMostInterval(TimeSpan pause) => TimeSpan.FromTicks(Math.Clamp(pause.Ticks, 0, Interval.Ticks));
 
-    private void Log(LogEvent kind, int level, string text) => MemberRunner.Of(_member).EventLog.Log(kind, level, text);
+    private void Log(LogEvent kind, Severity level, string text) => MemberRunner.Of(_member).EventLog.Log(kind, level, text);
 }

@@ -48,7 +48,11 @@ internal sealed class DepartureBackups(QuorateMember member) : IDepartureBackups
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             if (!stop.IsCancellationRequested)
-                Runner.EventLog.Log(LogEvent.BackupFailed, 3, $"the {kind} backup failed: {failure.Message.ReplaceLineEndings(" ")}");
+                Runner.EventLog.Log(
+                    LogEvent.BackupFailed,
+                    Severity.Error,
+                    $"the {kind} backup failed: {failure.Message.ReplaceLineEndings(" ")}"
+                );
             return false;
         }
         ReplacePrevious(path, stalled);
@@ -65,7 +69,7 @@ internal sealed class DepartureBackups(QuorateMember member) : IDepartureBackups
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            Runner.EventLog.Log(LogEvent.BackupFailed, 2, $"the provisional backup cannot be deleted: {failure.Message}");
+            Runner.EventLog.Log(LogEvent.BackupFailed, Severity.Warning, $"the provisional backup cannot be deleted: {failure.Message}");
         }
         (_previous, _previousStalled) = (written, stalled);
     }

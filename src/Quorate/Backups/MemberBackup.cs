@@ -39,7 +39,11 @@ internal sealed class MemberBackup(QuorateMember member, ulong cluster)
             }
             catch (Exception failure) when (failure is QuorateException or TlsException)
             {
-                log.Log(LogEvent.BackupFailed, 2, $"the scheduled backup failed over TLS, and tries the plain ports: {failure.Message}");
+                log.Log(
+                    LogEvent.BackupFailed,
+                    Severity.Warning,
+                    $"the scheduled backup failed over TLS, and tries the plain ports: {failure.Message}"
+                );
             }
         }
         return await WriteAsync(path, [MemberClient.ToConnectAddress(member.ZooKeeper)], null, cancellationToken).ConfigureAwait(false);

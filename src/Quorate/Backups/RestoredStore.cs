@@ -93,9 +93,9 @@ internal sealed class RestoredStore : IEventLog, IDisposable
     }
 
     /// <summary>Records the failures that a running member would retry forever.</summary>
-    void IEventLog.Log(LogEvent kind, int level, string text)
+    void IEventLog.Log(LogEvent kind, Severity level, string text)
     {
-        if (level >= 2 && kind is LogEvent.DiskFailed or LogEvent.NoRoom)
+        if (level >= Severity.Warning && kind is LogEvent.DiskFailed or LogEvent.NoRoom)
             _diskFailure ??= text;
     }
 

@@ -193,7 +193,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
         if (_orphanedTransactions.Add(id))
             _eventLog.Log(
                 LogEvent.Waiting,
-                2,
+                Severity.Warning,
                 $"resource {resource.Value} has prepared {TransactionName.Format(id)}, but its "
                     + "coordinator's records are lost: check the outcome at the other resources, then commit or roll it back manually"
             );

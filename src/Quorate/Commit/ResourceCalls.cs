@@ -101,7 +101,11 @@ internal sealed class ResourceCalls(
         catch (Exception failed) when (!_stopped.IsCancellationRequested)
         {
             string reason = timeout.IsCancellationRequested ? "PrepareTimeout has passed" : failed.Message;
-            eventLog.Log(LogEvent.Protocol, 2, $"resource {number} could not prepare {name}, so the transaction aborts: {reason}");
+            eventLog.Log(
+                LogEvent.Protocol,
+                Severity.Warning,
+                $"resource {number} could not prepare {name}, so the transaction aborts: {reason}"
+            );
             return await AbortAsync(name).ConfigureAwait(false) ? ResourceReply.No : ResourceReply.NothingHere;
         }
     }
@@ -132,7 +136,7 @@ internal sealed class ResourceCalls(
                 if (failures > 0)
                     eventLog.Log(
                         LogEvent.Protocol,
-                        1,
+                        Severity.Info,
                         string.Create(
                             CultureInfo.InvariantCulture,
                             $"resource {number} was able to {what} after {failures} failed attempts"
@@ -143,7 +147,7 @@ internal sealed class ResourceCalls(
             catch (Exception failed) when (!_stopped.IsCancellationRequested)
             {
                 if (failures == 0)
-                    eventLog.Log(LogEvent.Waiting, 2, $"resource {number} could not {what}, retrying: {failed.Message}");
+                    eventLog.Log(LogEvent.Waiting, Severity.Warning, $"resource {number} could not {what}, retrying: {failed.Message}");
             }
             await Task.Delay(pause, _stopped.Token).ConfigureAwait(false);
         }

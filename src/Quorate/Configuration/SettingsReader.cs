@@ -12,7 +12,7 @@ internal readonly record struct GivenSetting(string Name, string Value, string S
 }
 
 /// <summary>A one-line message about the settings that does not prevent startup. Level 1 is information, and 2 is a warning.</summary>
-internal readonly record struct SettingNotice(int Level, string Text);
+internal readonly record struct SettingNotice(Severity Level, string Text);
 
 /// <summary>
 /// Applies settings from files, the environment, flags and .NET configuration to options, in layers; a later layer wins. Errors are thrown
@@ -38,7 +38,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
             else if (embedded && setting.IsServeOnly)
                 _serveOnly.Add(given.DisplayName);
             else if (IsLeftEmpty(setting, given))
-                AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): keeping the value {setting.Show(options)}");
+                AddNotice(Severity.Warning, $"{given.DisplayName} is empty ({given.Source}): keeping the value {setting.Show(options)}");
             else
             {
                 ThrowIfConflicting(setting, _applied.Skip(before).FirstOrDefault(t => t.Setting == setting).Given, given);
@@ -55,14 +55,14 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     public bool IsGiven(string name) => _applied.Exists(taken => taken.Setting.Name == name);
 
     /// <summary>Adds a warning for the member to log at startup.</summary>
-    public void Add(string notice) => AddNotice(2, notice);
+    public void Add(string notice) => AddNotice(Severity.Warning, notice);
 
     /// <summary>Warns of known settings that were written beside the section Quorate, where they have no effect.</summary>
     public void Ignore(IEnumerable<GivenSetting> outside)
     {
         foreach (var given in outside.Where(static g => Settings.Find(g.Name) is not null))
             AddNotice(
-                2,
+                Severity.Warning,
                 $"{given.DisplayName} ({given.Source}) is ignored, because it is outside the section 'Quorate': move it into that section"
             );
     }
@@ -89,14 +89,22 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     {
         var members = _applied.LastOrDefault(t => t.Setting.Name == "members");
         if (members.Setting is not null && options.Members.Length + options.Keys.Length == 0)
-            AddNotice(2, $"'members' is empty ({members.Given.Source}): this member forms a single-member cluster");
-        NoteIgnored(1, ZooKeeperSetting.Ignored, "");
-        NoteIgnored(2, ZooKeeperSetting.Encryption, "; see docs/run/security.md for TLS, and docs/zookeeper/zoo-cfg.md for --zoo-cfg");
-        NoteIgnored(2, ZooKeeperSetting.Login, "; see jaasFile, kerberosKeytab, requiredAuthSchemes and tlsMembers");
-        NoteIgnored(2, ZooKeeperSetting.Revocation, "; a revoked certificate is accepted until it expires (docs/run/security.md)");
-        NoteIgnored(2, ZooKeeperSetting.Audit, "; set auditLog=FILE to keep an audit log");
+            AddNotice(Severity.Warning, $"'members' is empty ({members.Given.Source}): this member forms a single-member cluster");
+        NoteIgnored(Severity.Info, ZooKeeperSetting.Ignored, "");
+        NoteIgnored(
+            Severity.Warning,
+            ZooKeeperSetting.Encryption,
+            "; see docs/run/security.md for TLS, and docs/zookeeper/zoo-cfg.md for --zoo-cfg"
+        );
+        NoteIgnored(Severity.Warning, ZooKeeperSetting.Login, "; see jaasFile, kerberosKeytab, requiredAuthSchemes and tlsMembers");
+        NoteIgnored(
+            Severity.Warning,
+            ZooKeeperSetting.Revocation,
+            "; a revoked certificate is accepted until it expires (docs/run/security.md)"
+        );
+        NoteIgnored(Severity.Warning, ZooKeeperSetting.Audit, "; set auditLog=FILE to keep an audit log");
         if (_serveOnly.Count > 0)
-            AddNotice(1, $"{string.Join(", ", _serveOnly)}: ignored by an embedded member, and used only by `quorate serve`");
+            AddNotice(Severity.Info, $"{string.Join(", ", _serveOnly)}: ignored by an embedded member, and used only by `quorate serve`");
         options.Notices = [.. options.Notices, .. _notices];
     }
 
@@ -107,7 +115,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
             string written = $"{given.DisplayName} ({given.Source})";
             if (isOurs)
                 throw new QuorateConfigurationException($"{written} has a different name in Quorate: {instead}");
-            AddNotice(2, $"{written} is ignored, because it has a different name in Quorate: {instead}");
+            AddNotice(Severity.Warning, $"{written} is ignored, because it has a different name in Quorate: {instead}");
             return;
         }
         if (ZooKeeperSettings.Find(given.Name) is not ZooKeeperSetting.Unknown and var kind)
@@ -115,7 +123,10 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
             if (ZooKeeperSettings.FindCounterpart(given.Name) is not { } own)
                 _zooKeeper.Add((kind, given.DisplayName));
             else
-                AddNotice(2, $"{given.DisplayName} ({given.Source}) is ignored: set {own}, or use `quorate serve --zoo-cfg FILE`");
+                AddNotice(
+                    Severity.Warning,
+                    $"{given.DisplayName} ({given.Source}) is ignored: set {own}, or use `quorate serve --zoo-cfg FILE`"
+                );
             return;
         }
         string? near = Settings.Nearest(given.Name, Settings.All.Select(s => s.Name))
@@ -126,7 +137,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         string hint = near is null ? "" : $"; did you mean {near}?";
         if (isOurs)
             throw new QuorateConfigurationException(what + hint);
-        AddNotice(2, $"{what}, so it is ignored{hint}");
+        AddNotice(Severity.Warning, $"{what}, so it is ignored{hint}");
     }
 
     /// <summary>
@@ -178,9 +189,12 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     private void WarnOfEmpty(Setting setting, in GivenSetting given)
     {
         if (SecuritySettings.EffectOfEmpty(setting) is { } effect)
-            AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): {effect}");
+            AddNotice(Severity.Warning, $"{given.DisplayName} is empty ({given.Source}): {effect}");
         else if (setting.Get(options).Length > 0)
-            AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): the earlier value {setting.Show(options)} is cleared");
+            AddNotice(
+                Severity.Warning,
+                $"{given.DisplayName} is empty ({given.Source}): the earlier value {setting.Show(options)} is cleared"
+            );
     }
 
     private static void ThrowIfConflicting(Setting setting, in GivenSetting before, in GivenSetting given)
@@ -204,9 +218,9 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
             : string.Create(CultureInfo.InvariantCulture, $" ({given.Source})");
     }
 
-    private void AddNotice(int level, string text) => _notices.Add(new SettingNotice(level, text));
+    private void AddNotice(Severity level, string text) => _notices.Add(new SettingNotice(level, text));
 
-    private void NoteIgnored(int level, ZooKeeperSetting kind, string consequence)
+    private void NoteIgnored(Severity level, ZooKeeperSetting kind, string consequence)
     {
         string[] names = [.. _zooKeeper.Where(z => z.Kind == kind).Select(static z => z.Name)];
         string subject = names.Length == 1 ? "this ZooKeeper setting has" : "these ZooKeeper settings have";

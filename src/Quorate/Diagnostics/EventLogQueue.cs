@@ -1,7 +1,7 @@
 namespace Quorate.Hosting;
 
 /// <summary>A log event with its timestamp.</summary>
-internal readonly record struct TimedLogEvent(DateTimeOffset At, LogEvent Kind, int Level, string Text)
+internal readonly record struct TimedLogEvent(DateTimeOffset At, LogEvent Kind, Severity Level, string Text)
 {
     /// <summary>Gets the source to complete instead of writing a line, if this only marks a place in the queue.</summary>
     public TaskCompletionSource? Reached { get; init; }
@@ -12,7 +12,7 @@ internal sealed class EventLogQueue() : DroppingQueue<TimedLogEvent>(Capacity), 
 {
     public const int Capacity = 4096;
 
-    public void Log(LogEvent kind, int level, string text) => Add(new TimedLogEvent(DateTimeOffset.UtcNow, kind, level, text));
+    public void Log(LogEvent kind, Severity level, string text) => Add(new TimedLogEvent(DateTimeOffset.UtcNow, kind, level, text));
 
     /// <summary>Completes when all events that are in the queue have been written, or at once if the queue is full or has ended.</summary>
     public Task FlushAsync()

@@ -87,7 +87,7 @@ internal sealed class EventLogWriter(ILogger logger, Func<int> member)
             CultureInfo.InvariantCulture,
             $"{_lost} log lines were dropped, because the logger threw or was too slow"
         );
-        if (TryWrite(new TimedLogEvent(DateTimeOffset.UtcNow, LogEvent.HostResources, 2, text)))
+        if (TryWrite(new TimedLogEvent(DateTimeOffset.UtcNow, LogEvent.HostResources, Severity.Warning, text)))
             (_lost, _reportAt) = (0, Environment.TickCount64 + ReportIntervalMillis);
     }
 
@@ -106,13 +106,7 @@ internal sealed class EventLogWriter(ILogger logger, Func<int> member)
 
     private void Write(in TimedLogEvent logged)
     {
-        var level = logged.Level switch
-        {
-            0 => LogLevel.Debug,
-            1 => LogLevel.Information,
-            2 => LogLevel.Warning,
-            _ => LogLevel.Error,
-        };
+        var level = ClientLog.LogLevelOf(logged.Level);
         if (!logger.IsEnabled(level))
             return;
         // These events quote texts that are also stored in the group catalog.

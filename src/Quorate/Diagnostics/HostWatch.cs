@@ -27,9 +27,9 @@ internal sealed class HostWatch(IEventLog eventLog)
             return;
         _lacksDescriptors = !_lacksDescriptors;
         if (_lacksDescriptors)
-            Log(2, "new connections and files may have to wait, because " + Shortage.FewDescriptors);
+            Log(Severity.Warning, "new connections and files may have to wait, because " + Shortage.FewDescriptors);
         else
-            Log(1, "the process has free file descriptors again");
+            Log(Severity.Info, "the process has free file descriptors again");
     }
 
     /// <summary>Only reads counters. A probing work item could make the runtime start a thread, which aborts the process if it fails.</summary>
@@ -40,7 +40,7 @@ internal sealed class HostWatch(IEventLog eventLog)
         if (pending == 0 || completed >= _backlogEnd)
         {
             if (_isStarved && _backlogSeconds == 0)
-                Log(1, "the thread pool is no longer starved");
+                Log(Severity.Info, "the thread pool is no longer starved");
             _isStarved &= _backlogSeconds > 0;
             (_backlogEnd, _backlogSeconds) = (completed + pending, 0);
         }
@@ -48,12 +48,12 @@ internal sealed class HostWatch(IEventLog eventLog)
         {
             _isStarved = true;
             Log(
-                2,
+                Severity.Warning,
                 $"the thread pool of this process is starved: {pending} work items are waiting, some for {StarvedSeconds} s. Replication "
                     + "continues, but HTTP requests, backups and the application's own calls are delayed. Look for code that blocks its threads"
             );
         }
     }
 
-    private void Log(int level, string text) => eventLog.Log(LogEvent.HostResources, level, text);
+    private void Log(Severity level, string text) => eventLog.Log(LogEvent.HostResources, level, text);
 }

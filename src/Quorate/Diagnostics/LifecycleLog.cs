@@ -23,7 +23,11 @@ internal sealed class LifecycleLog(QuorateOptions options, IEventLog eventLog)
             options.Join.Length > 0
                 ? $"an instance of cluster {options.ClusterName} at {options.Join}, protocol {options.Protocol}"
                 : string.Create(CultureInfo.InvariantCulture, $"member {options.Id}, {size}, protocol {options.Protocol}");
-        eventLog.Log(LogEvent.Started, 1, $"quorate {QuorateVersion.Text} starts: {who}, {data}, process {Environment.ProcessId}");
+        eventLog.Log(
+            LogEvent.Started,
+            Severity.Info,
+            $"quorate {QuorateVersion.Text} starts: {who}, {data}, process {Environment.ProcessId}"
+        );
         foreach (var notice in options.Notices)
             eventLog.Log(LogEvent.Setting, notice.Level, notice.Text);
     }
@@ -35,19 +39,19 @@ internal sealed class LifecycleLog(QuorateOptions options, IEventLog eventLog)
         if (options.Storage == "memory")
             return;
         if (new NewDirectory(options.Data, options.Storage).RestrictPermissions() is { } readable)
-            eventLog.Log(LogEvent.Setting, 2, readable);
+            eventLog.Log(LogEvent.Setting, Severity.Warning, readable);
         _running = new RunningFile(Path.Join(Path.GetFullPath(options.Data), options.Storage), bootId);
         if (_running.PreviousRun is { } before)
-            eventLog.Log(LogEvent.Started, 2, $"the previous run did not shut down cleanly: {before}");
+            eventLog.Log(LogEvent.Started, Severity.Warning, $"the previous run did not shut down cleanly: {before}");
         if (_running.Write() is { } wrong)
-            eventLog.Log(LogEvent.Started, 1, $"an unclean shutdown of this run will not be detected: {wrong}");
+            eventLog.Log(LogEvent.Started, Severity.Info, $"an unclean shutdown of this run will not be detected: {wrong}");
     }
 
     /// <summary>Logs the first stop request immediately, so that a user who pressed Ctrl-C gets feedback.</summary>
     public void Stopping(string reason)
     {
         if (Interlocked.CompareExchange(ref _stopReason, reason, null) is null)
-            eventLog.Log(LogEvent.Stopping, 1, $"stopping: {reason}; finishing work in progress");
+            eventLog.Log(LogEvent.Stopping, Severity.Info, $"stopping: {reason}; finishing work in progress");
     }
 
     /// <summary>Removes the marker file and logs the final line.</summary>
@@ -55,8 +59,8 @@ internal sealed class LifecycleLog(QuorateOptions options, IEventLog eventLog)
     {
         _running?.Remove();
         if (failure is null)
-            eventLog.Log(LogEvent.Stopped, 1, $"stopped: {_stopReason ?? "shutdown requested"}");
+            eventLog.Log(LogEvent.Stopped, Severity.Info, $"stopped: {_stopReason ?? "shutdown requested"}");
         else
-            eventLog.Log(LogEvent.Stopped, 3, $"stopped by a failure: {failure.Message.ReplaceLineEndings(" ")}");
+            eventLog.Log(LogEvent.Stopped, Severity.Error, $"stopped by a failure: {failure.Message.ReplaceLineEndings(" ")}");
     }
 }

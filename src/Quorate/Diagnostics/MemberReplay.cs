@@ -110,6 +110,6 @@ public static class MemberReplay
 
     private sealed class CallbackEventLog(Action<int, string>? note) : IEventLog
     {
-        public void Log(LogEvent kind, int level, string text) => note?.Invoke(level, text);
+        public void Log(LogEvent kind, Severity level, string text) => note?.Invoke((int)level, text);
     }
 }

@@ -27,11 +27,11 @@ internal sealed class LoneMemberCheck(QuorateMember member, IConfiguration? conf
         var log = MemberRunner.Of(member).EventLog;
         member.RegistrationError = Error;
         if (Error is not null)
-            log.Log(LogEvent.Setting, 3, Error);
+            log.Log(LogEvent.Setting, Severity.Error, Error);
         else if (IsUnconfigured && environment?.IsDevelopment() == false)
             log.Log(
                 LogEvent.Setting,
-                2,
+                Severity.Warning,
                 $"{Effect}, because it is not configured for the environment {environment.EnvironmentName}. Set Join or Members in "
                     + "the section \"Quorate\", which builder.AddQuorate reads. If one instance is intended, set Data to its directory."
             );

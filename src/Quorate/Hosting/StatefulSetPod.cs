@@ -41,7 +41,7 @@ internal sealed partial record StatefulSetPod(string Set, int Ordinal)
         }
         eventLog.Log(
             LogEvent.Configuration,
-            2,
+            Severity.Warning,
             $"statefulSetPod: cannot read the StatefulSet {Set}, so this stop counts as a restart: {failure.GetBaseException().Message.TrimEnd('.')}. "
                 + "If the StatefulSet was scaled down, restore its replicas, allow the pods to read it, and scale down again"
         );

@@ -69,7 +69,9 @@ internal sealed class ZnodeAgeFile(QuorateMember member)
     private void Warn(Exception failure)
     {
         if (!_hasFailed)
-            MemberRunner.Of(member).EventLog.Log(LogEvent.Setting, 2, $"TTL nodes may expire late after a restart: {failure.Message}");
+            MemberRunner
+                .Of(member)
+                .EventLog.Log(LogEvent.Setting, Severity.Warning, $"TTL nodes may expire late after a restart: {failure.Message}");
         _hasFailed = true;
     }
 }

@@ -16,7 +16,7 @@ internal static class RequestLineLimit
         if (limits.MaxRequestLineSize < Bytes)
             eventLog.Log(
                 LogEvent.Setting,
-                2,
+                Severity.Warning,
                 $"HTTP requests with long keys fail with 414, because Kestrel's MaxRequestLineSize is {limits.MaxRequestLineSize}. "
                     + $"Set it to {Bytes}"
             );

@@ -41,7 +41,7 @@ internal sealed class ClusterCreation(MemberRunner runner, RecoveryDirectory dir
         string source = order.Source.ToString().ToLowerInvariant();
         runner.EventLog.Log(
             LogEvent.Formed,
-            2,
+            Severity.Warning,
             $"an operator has created {ClusterText.NameOf(created.Cluster)} with `quorate recover --use {source}`"
         );
         return new(Created: created.Encode(), Warnings: [.. _warnings]);

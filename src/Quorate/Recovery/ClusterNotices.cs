@@ -93,7 +93,11 @@ internal sealed class ClusterNotices(QuorateOptions options, IEventLog log)
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             if (!_hasWarned)
-                log.Log(LogEvent.BackupFailed, 2, $"backupDirectory cannot show whether a cluster has been replaced: {failure.Message}");
+                log.Log(
+                    LogEvent.BackupFailed,
+                    Severity.Warning,
+                    $"backupDirectory cannot show whether a cluster has been replaced: {failure.Message}"
+                );
             _hasWarned = true;
         }
     }

@@ -127,7 +127,11 @@ internal sealed class RecoveryDirectory(string data, IEventLog log)
         string former = StorePaths.FormerIdentity(root, Path.GetFileName(StorePaths.Folder(root, directory.Directory)));
         directory.Retire();
         if (File.Exists(former))
-            log.Log(LogEvent.Removed, 2, $"an operator has retired this member's cluster. Its data is kept until you delete {former}");
+            log.Log(
+                LogEvent.Removed,
+                Severity.Warning,
+                $"an operator has retired this member's cluster. Its data is kept until you delete {former}"
+            );
     }
 
     private static string[] FilesBelow(string folder) => Directory.GetFiles(folder, "*", SearchOption.AllDirectories);

@@ -114,7 +114,7 @@ internal sealed class Suspension(MemberRunner runner)
     private void Switch(long? run, string message)
     {
         (_run, _creation) = (run, null);
-        runner.EventLog.Log(LogEvent.Configuration, 2, message);
+        runner.EventLog.Log(LogEvent.Configuration, Severity.Warning, message);
         runner.EndInstance();
     }
 }

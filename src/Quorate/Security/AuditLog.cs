@@ -106,7 +106,7 @@ internal sealed class AuditLog : IAudit
                 if (!_isFailing)
                     _eventLog.Log(
                         LogEvent.Audit,
-                        3,
+                        Severity.Error,
                         $"the audit log cannot be written, so changes continue without being audited: {wrong}"
                     );
                 _isFailing = true;
@@ -118,7 +118,7 @@ internal sealed class AuditLog : IAudit
                 _isFailing = false;
                 _eventLog.Log(
                     LogEvent.Audit,
-                    2,
+                    Severity.Warning,
                     string.Create(
                         CultureInfo.InvariantCulture,
                         $"the audit log is being written again; changes that were not recorded: {missing}"

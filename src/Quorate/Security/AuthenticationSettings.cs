@@ -107,11 +107,15 @@ internal static class AuthenticationSettings
         foreach (
             string warning in (kerberos is null ? DigestWarnings(given, users) : KerberosWarnings(options, users)).Concat(Warnings(options))
         )
-            eventLog.Log(LogEvent.Setting, 2, warning);
+            eventLog.Log(LogEvent.Setting, Severity.Warning, warning);
         if (kerberos is not null)
             recording?.Name("kerberos", kerberos);
         else if (users is { Count: > 0 })
-            eventLog.Log(LogEvent.Setting, 1, "SASL uses DIGEST-MD5, for which current Java clients need -Dzookeeper.fips-mode=false");
+            eventLog.Log(
+                LogEvent.Setting,
+                Severity.Info,
+                "SASL uses DIGEST-MD5, for which current Java clients need -Dzookeeper.fips-mode=false"
+            );
         var credentials = new MemberCredentials(users ?? new Dictionary<string, string>(), recording);
         recording?.Name("credentials", credentials);
         return new AuthenticationRules

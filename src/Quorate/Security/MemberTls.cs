@@ -33,7 +33,7 @@ internal sealed class MemberTls
         if (!identity.IsForServersAndClients && PeerMode != ClientCertificatePolicy.None && !identity.IsPinned(identity.Certificate))
         {
             Log(
-                2,
+                Severity.Warning,
                 $"tlsMembers: other members will refuse {files.Certificate}: members connect in both directions, so the "
                     + "certificate's extended key usage needs both serverAuth and clientAuth"
             );
@@ -41,7 +41,7 @@ internal sealed class MemberTls
         if (files.Authority != options.TlsAuthority && identity.TrustsRootOfIntermediate)
         {
             Log(
-                2,
+                Severity.Warning,
                 $"tlsMembers: {files.Authority} lists an intermediate authority and its root, so every certificate below that root "
                     + "is accepted as a member: remove the root from the file"
             );
@@ -52,7 +52,7 @@ internal sealed class MemberTls
     public static MemberTls? Open(QuorateOptions options, IEventLog eventLog)
     {
         foreach (string warning in SecuritySettings.TlsWarnings(options).Concat(SecretSettings.Warnings(options)))
-            eventLog.Log(LogEvent.Setting, 2, warning);
+            eventLog.Log(LogEvent.Setting, Severity.Warning, warning);
         if (options.TlsFiles is null && options.PeerTlsFiles is null && options.Secret.Length + options.ClusterSecret.Length == 0)
             return null;
         try
@@ -97,14 +97,14 @@ internal sealed class MemberTls
             if (mismatches.Length == 0 || mismatches.Contains(null))
                 return;
             Log(
-                2,
+                Severity.Warning,
                 $"the cluster will not form if the other members see this server at its listed address: {files.Certificate} "
                     + $"{mismatches[0]}. Replace the certificate, or add ssl.quorum.hostnameVerification=false at every server"
             );
         }
         catch (NetworkException unknown)
         {
-            Log(2, $"server.{own.Id}: {unknown.Message}");
+            Log(Severity.Warning, $"server.{own.Id}: {unknown.Message}");
         }
     }
 
@@ -168,13 +168,13 @@ internal sealed class MemberTls
 
     private ClientCertificatePolicy PeerMode => PortSettings.PeerCertificateMode(_options.Compatibility);
 
-    private static Certificates Load(TlsFiles files, Action<int, string> log)
+    private static Certificates Load(TlsFiles files, Action<Severity, string> log)
     {
         var certificates = new Certificates(files, log);
         foreach (var ignored in certificates.Current.IgnoredAuthorities)
         {
             log(
-                2,
+                Severity.Warning,
                 $"{files.Authority}: {ignored.Subject} is not trusted, because it only completes the chain of a key in this file. "
                     + "To trust it, use a trust store without keys"
             );
@@ -182,5 +182,5 @@ internal sealed class MemberTls
         return certificates;
     }
 
-    private void Log(int level, string text) => _eventLog.Log(LogEvent.Certificate, level, text);
+    private void Log(Severity level, string text) => _eventLog.Log(LogEvent.Certificate, level, text);
 }

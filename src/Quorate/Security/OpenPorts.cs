@@ -13,14 +13,14 @@ internal static class OpenPorts
         if (options.Secret.Length > 0 && HttpEndpoint.Parse(options.Http, out _) is { IsLoopback: false, Tls: false } http)
             eventLog.Log(
                 LogEvent.Setting,
-                1,
+                Severity.Info,
                 $"the secret does not encrypt HTTP ({http}): send the operator's key only through a tunnel or a TLS proxy"
             );
         if (Warning(options, peer, hasClientPort) is not { } warning)
             return null;
         if (options is { ExpectsSecret: true, Secret: "" })
             throw new QuorateConfigurationException($"secret: the value is empty; set it, or remove the setting. Without it, {warning}");
-        eventLog.Log(LogEvent.OpenPort, 2, warning);
+        eventLog.Log(LogEvent.OpenPort, Severity.Warning, warning);
         if (options.Secret.Length + options.ClusterSecret.Length == 0)
             return null;
         string step =

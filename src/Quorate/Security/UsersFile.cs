@@ -100,7 +100,11 @@ internal sealed class UsersFile : IUsers
             }
             catch (QuorateConfigurationException no)
             {
-                _eventLog.Log(LogEvent.Users, 2, $"the users file cannot be reloaded, so the previous users remain: {no.Message}");
+                _eventLog.Log(
+                    LogEvent.Users,
+                    Severity.Warning,
+                    $"the users file cannot be reloaded, so the previous users remain: {no.Message}"
+                );
             }
         }
     }
@@ -149,7 +153,7 @@ internal sealed class UsersFile : IUsers
     private Dictionary<string, User> Adopt(Dictionary<string, UserLine> lines)
     {
         foreach (string warning in lines.Values.SelectMany(static line => line.Warnings()))
-            _eventLog.Log(LogEvent.Users, 2, $"users: {_path}: {warning}");
+            _eventLog.Log(LogEvent.Users, Severity.Warning, $"users: {_path}: {warning}");
         return lines.ToDictionary(static line => line.Key, static line => line.Value.ToUser());
     }
 
@@ -160,7 +164,7 @@ internal sealed class UsersFile : IUsers
             Changed?.Invoke();
             _eventLog.Log(
                 LogEvent.Users,
-                1,
+                Severity.Info,
                 string.Create(CultureInfo.InvariantCulture, $"the users file was reloaded from {_path}; number of users: {users.Count}")
             );
         });

@@ -155,10 +155,10 @@ public sealed class OperatorMistakeTests
     {
         var events = new Hosting.EventLogQueue();
         var logger = new Microsoft.Extensions.Logging.Testing.FakeLogger();
-        events.Log(LogEvent.Started, 1, "first");
+        events.Log(LogEvent.Started, Severity.Info, "first");
         var flushed = events.FlushAsync();
         for (int i = 2; i < Hosting.EventLogQueue.Capacity; i++)
-            events.Log(LogEvent.Protocol, 1, "later");
+            events.Log(LogEvent.Protocol, Severity.Info, "later");
 
         Assert.True(events.FlushAsync().IsCompleted);
         Assert.False(flushed.IsCompleted);

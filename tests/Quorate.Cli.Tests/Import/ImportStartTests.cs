@@ -77,7 +77,7 @@ public sealed class ImportStartTests
     {
         public bool WasMarked { get; private set; }
 
-        public void Log(LogEvent kind, int level, string text) => WasMarked |= text.StartsWith("importing") && File.Exists(marker);
+        public void Log(LogEvent kind, Severity level, string text) => WasMarked |= text.StartsWith("importing") && File.Exists(marker);
     }
 
     [Fact]

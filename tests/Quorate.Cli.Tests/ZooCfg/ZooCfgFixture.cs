@@ -22,7 +22,7 @@ public abstract partial class ZooCfgFixture : IDisposable
         Assert.Contains(text, string.Join('\n', loaded.Problems), StringComparison.Ordinal);
 
     private protected static void AssertWarns(string text, LoadedSettings loaded) =>
-        Assert.Single(loaded.Valid().Notices, n => n.Level == 2 && n.Text.Contains(text, StringComparison.Ordinal));
+        Assert.Single(loaded.Valid().Notices, n => n.Level == Severity.Warning && n.Text.Contains(text, StringComparison.Ordinal));
 
     /// <summary>Checks settings that are written as NAME=VALUE, with spaces between them.</summary>
     private protected void AssertSettings(string expected, QuorateOptions options) =>

@@ -54,7 +54,7 @@ internal sealed class CoreHarness : IEventLog
 
     private Instant Instant => new(Now, 0);
 
-    void IEventLog.Log(LogEvent kind, int level, string text) => LogLines.Add(text);
+    void IEventLog.Log(LogEvent kind, Severity level, string text) => LogLines.Add(text);
 
     public void Poll() => Core.Poll(Instant);
 

@@ -15,7 +15,7 @@ internal sealed class LoggedClient : IAsyncDisposable
     public async Task<string[]> WarningsAsync(LogEvent kind = LogEvent.ClientMisuse)
     {
         string marker = Guid.NewGuid().ToString();
-        Client.Log.Log(LogEvent.ClientWork, 2, marker);
+        Client.Log.Log(LogEvent.ClientWork, Severity.Warning, marker);
         await Wait.UntilAsync(() => _log.Contains(marker));
         return [.. _log.GetSnapshot().Where(line => line.Id.Id == (int)kind).Select(static line => line.Message)];
     }

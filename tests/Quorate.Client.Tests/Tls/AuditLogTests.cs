@@ -11,7 +11,7 @@ public sealed class AuditLogTests : IEventLog, IDisposable
 
     public void Dispose() => Directory.Delete(_directory, true);
 
-    void IEventLog.Log(LogEvent kind, int level, string text)
+    void IEventLog.Log(LogEvent kind, Severity level, string text)
     {
         lock (_logLines)
             _logLines.Add(text);

@@ -11,9 +11,9 @@ public sealed class UsersFileTests : IDisposable, IEventLog
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
-    void IEventLog.Log(LogEvent kind, int level, string text)
+    void IEventLog.Log(LogEvent kind, Severity level, string text)
     {
-        if (level > 1)
+        if (level > Severity.Info)
             _warnings.Add(text);
     }
 

@@ -117,7 +117,7 @@ public sealed class QuotaTests
 
     private sealed class Warnings : List<string>, IEventLog
     {
-        public void Log(LogEvent kind, int level, string text) => Add(text);
+        public void Log(LogEvent kind, Severity level, string text) => Add(text);
     }
 
     [Theory]

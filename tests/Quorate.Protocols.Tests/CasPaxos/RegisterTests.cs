@@ -285,7 +285,7 @@ public class RegisterTests
             },
             outbox
         );
-        Assert.Contains(outbox.Actions.ToArray(), v => v.Kind == OutboxActionKind.Note && v.Level == 2);
+        Assert.Contains(outbox.Actions.ToArray(), v => v.Kind == OutboxActionKind.Note && v.Level == Severity.Warning);
         outbox.Clear();
         core.Propose(default, [new Proposal(1, ProposalKind.Change, new RegisterChange(ChangeKind.Read, "k").Encode())], outbox);
         core.Receive(default, new Sender(new ReplicaId(2), 2), new RegisterPrepare("k", new Ballot(1, new ReplicaId(2)), 0), outbox);

@@ -73,7 +73,7 @@ public class KeyedFormationTests
 
         public void Poll(Instant now) { }
 
-        public void Log(LogEvent kind, int level, string text) { }
+        public void Log(LogEvent kind, Severity level, string text) { }
 
         public IStateMachine CreateMachine() => new ListMachine();
 

@@ -124,7 +124,7 @@ internal sealed class ImportingMember(ImportCluster cluster, byte id) : ITurnHan
 
     public void Poll(Instant now) => Member.Poll(now);
 
-    public void Log(LogEvent kind, int level, string text) => LogLines.Add(text);
+    public void Log(LogEvent kind, Severity level, string text) => LogLines.Add(text);
 
     public IStateMachine CreateMachine() => Machine;
 

@@ -137,7 +137,7 @@ internal sealed class MemberNode : ITurnHandler, IEventLog, IRandomSource, IFron
 
     public void Poll(Instant now) => Wake = Member.Poll(now);
 
-    public void Log(LogEvent kind, int level, string text) => LogLines.Add(text);
+    public void Log(LogEvent kind, Severity level, string text) => LogLines.Add(text);
 
     public void Fill(Span<byte> bytes)
     {

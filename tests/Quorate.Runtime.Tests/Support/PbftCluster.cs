@@ -136,7 +136,7 @@ internal sealed class PbftMember : ITurnHandler, IEventLog, IFrontendFactory, IS
 
     public void Poll(Instant now) => Member.Poll(now);
 
-    public void Log(LogEvent kind, int level, string text) { }
+    public void Log(LogEvent kind, Severity level, string text) { }
 
     public IStateMachine CreateMachine() => new DataTree(new TreeOptions { IsByzantine = true });
 

@@ -62,7 +62,7 @@ internal sealed class PlainNode : ITurnHandler, IEventLog, IRandomSource
 
     public void Poll(Instant now) => Member.Poll(now);
 
-    public void Log(LogEvent kind, int level, string text) => LogLines.Add(text);
+    public void Log(LogEvent kind, Severity level, string text) => LogLines.Add(text);
 
     public void Fill(Span<byte> bytes)
     {

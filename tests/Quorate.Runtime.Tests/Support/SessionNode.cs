@@ -139,7 +139,7 @@ internal sealed class SessionNode : ITurnHandler, IMeshHandler, IEventLog, IRand
 
     public void OnBulkEnd(Sender from, bool whole) { }
 
-    public void Log(LogEvent kind, int level, string text) => LogLines.Add(text);
+    public void Log(LogEvent kind, Severity level, string text) => LogLines.Add(text);
 
     public void Fill(Span<byte> bytes)
     {

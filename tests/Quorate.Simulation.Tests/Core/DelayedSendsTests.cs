@@ -13,7 +13,7 @@ public class DelayedSendsTests
 
     private sealed class NullEventLog : IEventLog
     {
-        public void Log(LogEvent kind, int level, string text)
+        public void Log(LogEvent kind, Severity level, string text)
         {
             // These tests do not examine the log.
         }

@@ -295,11 +295,11 @@ internal sealed class GroupCluster : IMemberWorld
         return digests;
     }
 
-    public void OnLogged(SimMember member, int level, string text)
+    public void OnLogged(SimMember member, Severity level, string text)
     {
         if (Fabric.Trace.Verbose)
             Fabric.Trace.Line(Schedule.NowMicros, "n" + member.Number, text);
-        if (level > 0)
+        if (level > Severity.Debug)
             LogLines.Add($"n{member.Number} {text}");
     }
 

@@ -239,9 +239,9 @@ internal sealed class OperatedCluster : IMemberWorld
                 throw new BreachException("Progress", $"timed out waiting until {what}: {EndOfLog()}");
     }
 
-    public void OnLogged(SimMember member, int level, string text)
+    public void OnLogged(SimMember member, Severity level, string text)
     {
-        if (level > 0)
+        if (level > Severity.Debug)
             LogLines.Add($"{Schedule.NowMicros / 1_000} ms n{member.Number} {text}");
     }
 

@@ -140,9 +140,9 @@ internal sealed class LinkCluster : IMemberWorld
     public DigestChecker DigestsOf(int partition) =>
         _digests.TryGetValue(partition, out var digests) ? digests : _digests[partition] = new DigestChecker();
 
-    public void OnLogged(SimMember member, int level, string text)
+    public void OnLogged(SimMember member, Severity level, string text)
     {
-        if (level > 0)
+        if (level > Severity.Debug)
             Fabric.Trace.Line(Now, "n" + member.Number, text);
     }
 

@@ -26,7 +26,7 @@ public sealed partial class ModelSimulation
         _armed = true;
         Counts.Failures++;
         var ops = _random.Chance(0.5) ? SimDiskOp.Sync : SimDiskOp.Write;
-        _eventLog.Log(LogEvent.Protocol, 0, $"one {ops} will fail");
+        _eventLog.Log(LogEvent.Protocol, Severity.Debug, $"one {ops} will fail");
         _disk.FailOnce(ops, _random.Below(60), DiskFailure.Broken, _random.Chance(0.7) ? ".segment" : "");
     }
 
@@ -43,7 +43,7 @@ public sealed partial class ModelSimulation
             _full = _wasFull = true;
             Counts.FullDisks++;
             _disk.Capacity = _disk.UsedBytes + _random.Below(150_000);
-            _eventLog.Log(LogEvent.Protocol, 0, "the disk is full");
+            _eventLog.Log(LogEvent.Protocol, Severity.Debug, "the disk is full");
             return;
         }
         EmptyDisk();
@@ -63,7 +63,7 @@ public sealed partial class ModelSimulation
     {
         _full = false;
         _disk.Capacity = long.MaxValue;
-        _eventLog.Log(LogEvent.Protocol, 0, "the disk has space");
+        _eventLog.Log(LogEvent.Protocol, Severity.Debug, "the disk has space");
     }
 
     /// <summary>
@@ -160,7 +160,11 @@ public sealed partial class ModelSimulation
             _disk.MakeUnreadable(path, offset);
         else
             _disk.FlipBit(path, offset, (int)_random.Below(8));
-        _eventLog.Log(LogEvent.Protocol, 0, Format($"corruption in {path} at {offset}{(block ? ", the block cannot be read" : "")}"));
+        _eventLog.Log(
+            LogEvent.Protocol,
+            Severity.Debug,
+            Format($"corruption in {path} at {offset}{(block ? ", the block cannot be read" : "")}")
+        );
         bad.Add((path, from, to));
         _damagedSegments.Add(path);
         Counts.Corruptions++;
@@ -178,7 +182,7 @@ public sealed partial class ModelSimulation
         string path = files[_random.Below(files.Length)];
         long offset = _random.Below(_disk.LengthOf(path));
         _disk.FlipBit(path, offset, (int)_random.Below(8));
-        _eventLog.Log(LogEvent.Protocol, 0, Format($"corruption in {path} at {offset}"));
+        _eventLog.Log(LogEvent.Protocol, Severity.Debug, Format($"corruption in {path} at {offset}"));
         _damagedSnapshots.Add(path);
         Counts.Corruptions++;
     }
@@ -186,7 +190,7 @@ public sealed partial class ModelSimulation
     private void CorruptIdentity()
     {
         _disk.FlipBit("/data/disk/identity", _random.Below(2) * Limits.BlockBytes + _random.Below(120), (int)_random.Below(8));
-        _eventLog.Log(LogEvent.Protocol, 0, "corruption in one slot of the identity");
+        _eventLog.Log(LogEvent.Protocol, Severity.Debug, "corruption in one slot of the identity");
         Counts.Corruptions++;
     }
 

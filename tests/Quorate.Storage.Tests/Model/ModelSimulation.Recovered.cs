@@ -29,12 +29,12 @@ public sealed partial class ModelSimulation
             }
             catch (SimCrash)
             {
-                _eventLog.Log(LogEvent.Protocol, 0, "stopped while opening");
+                _eventLog.Log(LogEvent.Protocol, Severity.Debug, "stopped while opening");
                 StopAgain();
             }
             catch (DiskException e) when (_armed || (_full && e.Failure == DiskFailure.Full))
             {
-                _eventLog.Log(LogEvent.Protocol, 0, $"the disk failed while opening: {e.Message}");
+                _eventLog.Log(LogEvent.Protocol, Severity.Debug, $"the disk failed while opening: {e.Message}");
                 if (!_armed)
                     EmptyDisk();
                 StopAgain();
@@ -49,7 +49,7 @@ public sealed partial class ModelSimulation
         }
         Counts.Recoveries++;
         _isDamagedBelowUnsynced = false;
-        _eventLog.Log(LogEvent.Protocol, 0, $"opened: {_store.Identity.Directory:x} run {_store.Identity.Run}");
+        _eventLog.Log(LogEvent.Protocol, Severity.Debug, $"opened: {_store.Identity.Directory:x} run {_store.Identity.Run}");
         CheckIdentity();
         for (int p = 0; p < _models.Length; p++)
             CheckRecovered(p, _models[p]);

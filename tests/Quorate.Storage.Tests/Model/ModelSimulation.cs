@@ -66,7 +66,7 @@ public sealed partial class ModelSimulation
         _keepsLogsShort = _random.Chance(0.4);
         _disk = new SimDisk(seed * 31 + 7);
         if (trace)
-            _disk.Trace = t => _eventLog.Log(LogEvent.Protocol, 0, t);
+            _disk.Trace = t => _eventLog.Log(LogEvent.Protocol, Severity.Debug, t);
         _randomSource = new SeededRandom(seed);
         _models = new Model[1 + _random.Below(3)];
         for (int i = 0; i < _models.Length; i++)
@@ -135,7 +135,7 @@ public sealed partial class ModelSimulation
         }
         catch (SimCrash)
         {
-            _eventLog.Log(LogEvent.Protocol, 0, "stopped in the middle of an operation");
+            _eventLog.Log(LogEvent.Protocol, Severity.Debug, "stopped in the middle of an operation");
         }
         return false;
     }
@@ -146,7 +146,7 @@ public sealed partial class ModelSimulation
         _receiver = null;
         _fetches.Clear();
         _wasFull = _full;
-        _eventLog.Log(LogEvent.Protocol, 0, power ? "power cut" : "kill");
+        _eventLog.Log(LogEvent.Protocol, Severity.Debug, power ? "power cut" : "kill");
         if (power)
             _disk.Crash();
         else

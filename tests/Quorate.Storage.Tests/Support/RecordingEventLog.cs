@@ -5,5 +5,5 @@ internal sealed class RecordingEventLog : IEventLog
 {
     public List<string> Lines { get; } = [];
 
-    public void Log(LogEvent kind, int level, string text) => Lines.Add($"{level} {text}");
+    public void Log(LogEvent kind, Severity level, string text) => Lines.Add($"{level:D} {text}");
 }

@@ -20,7 +20,7 @@ internal sealed class RecordingEventLog : IEventLog
     /// <summary>Gets the lines without the reports of slow turns, which depend on the load of the machine.</summary>
     public string[] LinesExceptStalls => [.. Lines.Where(static line => !line.Contains("event loop stalled", StringComparison.Ordinal))];
 
-    public void Log(LogEvent kind, int level, string text)
+    public void Log(LogEvent kind, Severity level, string text)
     {
         lock (_lines)
             _lines.Add(text);

@@ -27,7 +27,7 @@ public sealed class TlsNetworkTests : IDisposable
     ) =>
         new(
             host.Network,
-            new Certificates(files, (_, text) => host.EventLog.Log(LogEvent.Setting, 2, text)),
+            new Certificates(files, (_, text) => host.EventLog.Log(LogEvent.Setting, Severity.Warning, text)),
             policy,
             new HandshakeFailureLog(host.EventLog, areMembers: false)
         );

@@ -178,7 +178,7 @@ internal sealed class SimulatedMember : INetwork, IMeshHandler, IEventLog
         _dirty.Add(connection);
     }
 
-    public void Log(LogEvent kind, int level, string text) =>
+    public void Log(LogEvent kind, Severity level, string text) =>
         (kind is LogEvent.MemberGone or LogEvent.MemberLinked ? AbsenceLines : LogLines).Add(text);
 
     /// <summary>Gets the log lines that report a peer as gone or back.</summary>

@@ -100,7 +100,7 @@ internal sealed class ChannelHarness : INetwork, IFrontend, IEventLog
         return Echoes[^1];
     }
 
-    public void Log(LogEvent kind, int level, string text) => Lines.Add(text);
+    public void Log(LogEvent kind, Severity level, string text) => Lines.Add(text);
 
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) => throw new NotSupportedException();
 

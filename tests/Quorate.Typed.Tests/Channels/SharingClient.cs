@@ -97,7 +97,7 @@ internal sealed class SharingClient : ITurnHandler, INetwork, IEventLog
 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw new NotSupportedException();
 
-    public void Log(LogEvent kind, int level, string text)
+    public void Log(LogEvent kind, Severity level, string text)
     {
         if (kind == LogEvent.ClientDisconnected)
             Disconnects++;

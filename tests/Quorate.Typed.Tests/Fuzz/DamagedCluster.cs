@@ -125,7 +125,7 @@ internal sealed class DamagedCluster : IMemberWorld
     public DigestChecker DigestsOf(int partition) =>
         _digests.TryGetValue(partition, out var digests) ? digests : _digests[partition] = new DigestChecker();
 
-    public void OnLogged(SimMember member, int level, string text)
+    public void OnLogged(SimMember member, Severity level, string text)
     {
         // What the members log about damaged frames is not checked.
     }

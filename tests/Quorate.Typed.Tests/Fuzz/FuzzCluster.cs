@@ -209,7 +209,7 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
             ? _clients.Listen(address, accept)
             : _peers.Listen(address, link => accept(link) is { } mesh ? new Tap(mesh, Received) : null);
 
-    public void Log(LogEvent kind, int level, string text)
+    public void Log(LogEvent kind, Severity level, string text)
     {
         // What the members log about hostile input is not checked.
     }

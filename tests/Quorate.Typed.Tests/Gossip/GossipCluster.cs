@@ -142,7 +142,7 @@ internal sealed class GossipMember : IGossipHost, IEventLog
         _cluster.Send(Self.Value, peer, (GossipMessage)message[0], frame.Written.ToArray());
     }
 
-    public void Log(LogEvent kind, int level, string text) => LogLines.Add(text);
+    public void Log(LogEvent kind, Severity level, string text) => LogLines.Add(text);
 
     private static void WriteReplaced(ByteWriter w, IReadOnlyList<Dot>? over)
     {

@@ -31,7 +31,7 @@ internal sealed class CuttingClient : ITurnHandler, INetwork, IEventLog
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept) =>
         throw new NotSupportedException("a client does not listen");
 
-    public void Log(LogEvent kind, int level, string text)
+    public void Log(LogEvent kind, Severity level, string text)
     {
         // Frequent disconnects are expected.
     }

@@ -123,7 +123,7 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept) =>
         (address == _clients.Address ? _clients : _peers).Listen(address, accept);
 
-    public void Log(LogEvent kind, int level, string text) => Lines.Add($"{level} {text}");
+    public void Log(LogEvent kind, Severity level, string text) => Lines.Add($"{level:D} {text}");
 
     public void Fill(Span<byte> bytes)
     {

@@ -34,11 +34,11 @@ internal sealed class TestServer : IEventLog
     /// <summary>Gets the level and the text of each log line about closed connections.</summary>
     public List<string> DisconnectLines { get; } = [];
 
-    public void Log(LogEvent kind, int level, string text)
+    public void Log(LogEvent kind, Severity level, string text)
     {
         Lines.Add(text);
         if (kind == LogEvent.ConnectionClosed)
-            DisconnectLines.Add($"{level} {text}");
+            DisconnectLines.Add($"{level:D} {text}");
     }
 
     public RawClient Accept(string remote = "127.0.0.1:40000")

@@ -133,9 +133,9 @@ internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
         return wake;
     }
 
-    public void Log(LogEvent kind, int level, string text)
+    public void Log(LogEvent kind, Severity level, string text)
     {
-        if (level >= 3)
+        if (level >= Severity.Error)
             Console.Error.WriteLine("clients: " + text);
     }
 

@@ -69,9 +69,9 @@ internal sealed class Proxies : IPollable, IEventLog, IDisposable
         return wake;
     }
 
-    public void Log(LogEvent kind, int level, string text)
+    public void Log(LogEvent kind, Severity level, string text)
     {
-        if (level >= 3)
+        if (level >= Severity.Error)
             Console.Error.WriteLine("proxies: " + text);
     }
 

@@ -26,7 +26,7 @@ internal sealed class RecordRing : IDisposable
     private readonly string _version;
     private readonly byte[] _key;
     private readonly long _limit;
-    private readonly Action<int, string> _log;
+    private readonly Action<Severity, string> _log;
     private readonly Thread _thread;
     private readonly List<(long Number, long Bytes)> _segments = [];
     private AppendedFile? _file;
@@ -51,7 +51,7 @@ internal sealed class RecordRing : IDisposable
 
     private readonly record struct Given(What What, ByteWriter? Bytes = null, RecordPiece Piece = default, bool Continues = false);
 
-    public RecordRing(string directory, byte[] key, long limit, string version, Action<int, string> note)
+    public RecordRing(string directory, byte[] key, long limit, string version, Action<Severity, string> note)
     {
         _directory = directory;
         _key = key;
@@ -161,7 +161,7 @@ internal sealed class RecordRing : IDisposable
 
     private void Fail(string reason)
     {
-        _log(2, $"cannot write the flight record: {reason}. Recording has stopped, but the member keeps running");
+        _log(Severity.Warning, $"cannot write the flight record: {reason}. Recording has stopped, but the member keeps running");
         _failed = true;
     }
 

@@ -16,7 +16,7 @@ internal sealed class RecordingOptions
     public required string Version { get; init; }
 
     /// <summary>Gets the callback that logs a message at a level. It may be called on any thread.</summary>
-    public required Action<int, string> Log { get; init; }
+    public required Action<Severity, string> Log { get; init; }
 }
 
 /// <summary>
@@ -354,7 +354,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         FlushEvents();
         _on = _continues = false;
         Gaps++;
-        _options.Log(2, reason);
+        _options.Log(Severity.Warning, reason);
     }
 
     /// <summary>Ends the segment, and starts the next one with an image of the member and its I/O state.</summary>
@@ -394,7 +394,7 @@ internal sealed class Recording : NetworkTap, IDisposable
             _on = _continues = false;
             _retryAt = _now + RetryMicros;
             _options.Log(
-                2,
+                Severity.Warning,
                 $"cannot capture the member's state for the flight record: {no.Message}. Retrying in {RetryMicros / 1_000_000} s"
             );
             return;
@@ -407,7 +407,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         OpeningMicros = BootClock.Micros() - began;
         if (_openedAt == 0)
             _options.Log(
-                1,
+                Severity.Info,
                 $"recording to {_options.Directory}: the state image has {_openingBytes >> 10} KiB and took {OpeningMicros} us"
             );
         _openedAt = _now;

@@ -108,7 +108,7 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
                 $"import: {_settings.DataDir} contains no ZooKeeper data. Check dataDir and dataLogDir, or remove "
                     + "--import to start empty"
             );
-        Log(1, $"{_settings.DataDir} contains no ZooKeeper data, so this member will receive the data of the others");
+        Log(Severity.Info, $"{_settings.DataDir} contains no ZooKeeper data, so this member will receive the data of the others");
         return ImportedState.Empty;
     }
 
@@ -126,7 +126,7 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
 
     private ImportedState Convert()
     {
-        Log(1, $"importing ZooKeeper's data from {_settings.DataDir}");
+        Log(Severity.Info, $"importing ZooKeeper's data from {_settings.DataDir}");
         var image = ZooKeeperImage.Read(
             _settings.DataDir,
             _settings.DataLogDir,
@@ -134,13 +134,16 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
             cancellation
         );
         foreach (string warning in image.Warnings.Concat(ImageProblems.UnsatisfiableAcls(image, options)))
-            Log(2, warning);
+            Log(Severity.Warning, warning);
         var import = new ImageImport(image, options);
         if (import.Refusals() is { Count: > 0 } refusals)
             throw new StorageRefusal($"import: the data in {_settings.DataDir} cannot be imported. {string.Join(' ', refusals)}");
         var state = import.Write(disk, _data, nodes => Report($"converted {nodes} of {image.NodeCount} nodes"));
         _memoryBytes = import.MemoryBytes;
-        Log(1, $"converted {image.NodeCount} nodes and {image.Sessions.Count} sessions ({state}) in {_clock.ElapsedMilliseconds} ms");
+        Log(
+            Severity.Info,
+            $"converted {image.NodeCount} nodes and {image.Sessions.Count} sessions ({state}) in {_clock.ElapsedMilliseconds} ms"
+        );
         return state;
     }
 
@@ -148,10 +151,10 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
     {
         cancellation.ThrowIfCancellationRequested();
         if (_clock.ElapsedMilliseconds - _loggedAt >= ProgressMillis)
-            Log(1, progress);
+            Log(Severity.Info, progress);
     }
 
-    private void Log(int level, string text)
+    private void Log(Severity level, string text)
     {
         _loggedAt = _clock.ElapsedMilliseconds;
         eventLog.Log(LogEvent.Import, level, text);

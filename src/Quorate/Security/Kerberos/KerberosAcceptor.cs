@@ -85,6 +85,6 @@ internal sealed class KerberosAcceptor(ServiceKeys keys, KerberosNames names, IE
         }
         text = AuditNames.Printable(text, MaxMessageLength);
         if (_warnings.Count < MaxWarnings && _warnings.Add(text))
-            eventLog.Log(LogEvent.Setting, 2, "Kerberos: " + text);
+            eventLog.Log(LogEvent.Setting, Severity.Warning, "Kerberos: " + text);
     }
 }

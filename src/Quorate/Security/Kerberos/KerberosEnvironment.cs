@@ -76,7 +76,7 @@ internal static partial class KerberosEnvironment
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or EntryPointNotFoundException)
         {
             string effect = $"changes to {file} apply at once, and logins fail while it is invalid";
-            eventLog.Log(LogEvent.Setting, 2, $"Kerberos: cannot create a file in memory ({error.Message}), so {effect}");
+            eventLog.Log(LogEvent.Setting, Severity.Warning, $"Kerberos: cannot create a file in memory ({error.Message}), so {effect}");
             return file;
         }
     }

@@ -24,9 +24,17 @@ internal static class KerberosSettings
             KerberosEnvironment.SelectReplayCache(isEmbedded);
             string ownRealm = keys.Principal.Split('@')[^1];
             if (realm.Length > 0 && realm != ownRealm)
-                eventLog.Log(LogEvent.Setting, 2, $"Kerberos: the rule DEFAULT applies to {realm}, not to {ownRealm}; see kerberosRealm");
+                eventLog.Log(
+                    LogEvent.Setting,
+                    Severity.Warning,
+                    $"Kerberos: the rule DEFAULT applies to {realm}, not to {ownRealm}; see kerberosRealm"
+                );
             if (realm.Length == 0)
-                eventLog.Log(LogEvent.Setting, 2, $"Kerberos: found no default realm, so it is {ownRealm}; to confirm, set kerberosRealm");
+                eventLog.Log(
+                    LogEvent.Setting,
+                    Severity.Warning,
+                    $"Kerberos: found no default realm, so it is {ownRealm}; to confirm, set kerberosRealm"
+                );
             return (keys, new KerberosNames(given, realm.Length > 0 ? realm : ownRealm));
         }
         catch (Exception error) when (error is FormatException or AuthenticationException or IOException)

@@ -48,7 +48,11 @@ internal sealed class ServiceKeys
     {
         string? problem = _readAt > arrivedAt ? _problem : Reload(LoginTimeoutMillis);
         if (problem is not null && problem != _problem)
-            _eventLog.Log(LogEvent.Setting, 2, $"Kerberos: {problem}; the previous keys stay in use until the file is repaired");
+            _eventLog.Log(
+                LogEvent.Setting,
+                Severity.Warning,
+                $"Kerberos: {problem}; the previous keys stay in use until the file is repaired"
+            );
         _problem = problem;
         return _entries.FindAll(entry => entry.Principal == Principal);
     }
