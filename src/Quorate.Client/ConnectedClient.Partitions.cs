@@ -158,7 +158,7 @@ internal sealed partial class ConnectedClient
         {
             Servers = servers,
             FindServers = _options.FindServers,
-            Own = _options.OwnClusterServing is { } serving ? new(servers[0], serving, Messaging.HasSubscriptions) : null,
+            Own = _options.OwnClusterServing is { } serving ? new(servers[0], serving, Messaging.FindSubscribedTopic) : null,
             WatchesAddresses = root is null,
             Root = root,
             Partition = partition,

@@ -62,7 +62,8 @@ internal sealed class JobClock(JobStore store, TimeProvider time, JobInstance? i
     public async Task AnswerAsync(CancellationToken stopping)
     {
         string topic = store.ClockOf(await instance!.Number.WaitAsync(stopping).ConfigureAwait(false));
-        var answering = store.Client.Messages.AnswerAsync<byte[], byte[]>(
+        var messages = store.Client.Messages.WithLossTolerance();
+        var answering = messages.AnswerAsync<byte[], byte[]>(
             topic,
             (_, _) => Task.FromResult(Int64Bytes.Of(time.GetUtcNow().UtcTicks)),
             stopping

@@ -27,7 +27,7 @@ internal sealed class Backplane : IAsyncDisposable
 
     public Backplane(QuorateClient client, string name, ILogger logger)
     {
-        (_messages, _logger) = (client.Messages, logger);
+        (_messages, _logger) = (client.Messages.WithLossTolerance(), logger); // the inbox requests missed pieces
         _topic = client.GetTopic<byte[]>(name, TopicKind.Quick).WithTimeout(s_callTimeout);
         _servers = client.GetMap<Guid, byte[]>($"{name}:use-reserve").WithReads(ReadConsistency.Linearizable).WithTimeout(s_callTimeout);
         _sent = new SentPieces(_id);
@@ -90,7 +90,7 @@ internal sealed class Backplane : IAsyncDisposable
 
     private async Task ReceiveAsync(Inbox inbox)
     {
-        var messages = await _topic.SubscribeAsync(_stopping.Token).ConfigureAwait(false);
+        var messages = await _messages.SubscribeAsync<byte[]>(_topic.Name, _stopping.Token).ConfigureAwait(false);
         _subscribed.TrySetResult();
         await foreach (var message in messages.ConfigureAwait(false))
             if (Piece.Read(message.Value) is { } piece && piece.Sender != _id)

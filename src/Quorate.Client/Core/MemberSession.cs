@@ -334,7 +334,7 @@ internal sealed class MemberSession(
 
     /// <summary>Gets whether the session should move to its own member, and has the time to come back if that does not respond.</summary>
     public bool ShouldMoveToOwnMember() =>
-        channel.IsServed && dialer.Own?.Check(dialer.Server, channel.Now) == true && LostAt - channel.Now > 3 * ResponseTimeout;
+        channel.IsServed && dialer.Own?.Check(dialer.Server, channel.Now, log) == true && LostAt - channel.Now > 3 * ResponseTimeout;
 
     public void MoveToOwnMember()
     {

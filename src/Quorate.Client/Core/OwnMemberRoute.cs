@@ -3,8 +3,8 @@ namespace Quorate.Client.Core;
 /// <summary>The member that runs in the client's process.</summary>
 /// <param name="Address">Its address, which is one of <see cref="ClientSettings.Servers"/>.</param>
 /// <param name="ClusterServing">Returns its cluster's id if it serves a partition, is up to date and will stay, or else 0.</param>
-/// <param name="HasSubscriptions">Returns whether the client receives messages, which a reconnect of the root's session could lose.</param>
-internal sealed record OwnMember(string Address, Func<int, ulong> ClusterServing, Func<bool> HasSubscriptions);
+/// <param name="FindSubscribedTopic">Returns a topic whose messages a move of the root's session must not lose, or null.</param>
+internal sealed record OwnMember(string Address, Func<int, ulong> ClusterServing, Func<string?> FindSubscribedTopic);
 
 /// <summary>Decides when a session connects to the member in its own process (joining.md §10).</summary>
 internal sealed class OwnMemberRoute(OwnMember own, ClientSettings settings)
@@ -20,6 +20,7 @@ internal sealed class OwnMemberRoute(OwnMember own, ClientSettings settings)
     private int _passed;
     private long _usedSince = Instant.Never;
     private bool _wasDialed;
+    private bool _hasReportedStay;
 
     public string Address => own.Address;
 
@@ -29,7 +30,7 @@ internal sealed class OwnMemberRoute(OwnMember own, ClientSettings settings)
     private bool Serves => own.ClusterServing(settings.Partition) is not 0 and var cluster && !settings.Identity.IsOther(cluster);
 
     /// <summary>Returns whether a session that <paramref name="server"/> serves should move to the local member now.</summary>
-    public bool Check(string server, long now)
+    public bool Check(string server, long now, IEventLog log)
     {
         if (now < CheckAt)
             return false;
@@ -40,7 +41,22 @@ internal sealed class OwnMemberRoute(OwnMember own, ClientSettings settings)
         }
         CheckAt = now + CheckMicros;
         _passed = Serves ? Math.Min(_passed + 1, _required) : 0;
-        return _passed == _required && !(settings.Partition == 0 && own.HasSubscriptions());
+        return _passed == _required && !MustStayForMessages(server, log);
+    }
+
+    private bool MustStayForMessages(string server, IEventLog log)
+    {
+        if (settings.Partition != 0 || own.FindSubscribedTopic() is not { } topic)
+            return false;
+        if (!_hasReportedStay)
+            log.Log(
+                LogEvent.ClientConnected,
+                Severity.Warning,
+                $"the client stays at {server} instead of returning to its own member, because it could miss a message on the topic "
+                    + $"\"{topic}\" while it reconnects. If that is acceptable, subscribe through Messages.WithLossTolerance()"
+            );
+        _hasReportedStay = true;
+        return true;
     }
 
     /// <summary>Records the end of a connection or of an attempt.</summary>
@@ -50,7 +66,7 @@ internal sealed class OwnMemberRoute(OwnMember own, ClientSettings settings)
             _required = MinChecks;
         if (CheckAt == Instant.Never)
             CheckAt = now;
-        _usedSince = Instant.Never;
+        (_usedSince, _hasReportedStay) = (Instant.Never, false);
     }
 
     /// <summary>Returns whether the next attempt goes to the local member, and counts it. Only the first one needs no checks.</summary>

@@ -14,7 +14,11 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
 
     private TimeSpan? Timeout { get; init; }
 
-    public ConnectedMessages WithTimeout(TimeSpan timeout) => new(client) { Timeout = timeout };
+    private bool ToleratesLoss { get; init; }
+
+    public ConnectedMessages WithTimeout(TimeSpan timeout) => new(client) { Timeout = timeout, ToleratesLoss = ToleratesLoss };
+
+    public override QuorateMessages WithLossTolerance() => new ConnectedMessages(client) { Timeout = Timeout, ToleratesLoss = true };
 
     public override async Task PublishAsync<T>(string topic, T value, CancellationToken cancellationToken = default)
     {
@@ -65,7 +69,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     {
         client.DefaultGroup.PartitionOf(topic); // checks the name
         client.DefaultGroup.Deliveries.Receiving(Delivery.Messages, topic);
-        var subscription = new Subscription(client, topic, TopicRole.Subscriber, Batch);
+        var subscription = new Subscription(client, topic, TopicRole.Subscriber, Batch, ToleratesLoss);
         try
         {
             await subscription.BeginAsync(cancellationToken).ConfigureAwait(false);
@@ -97,7 +101,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         CancellationToken cancellationToken
     )
     {
-        using var subscription = new Subscription(client, topic, TopicRole.Answerer, max: 1);
+        using var subscription = new Subscription(client, topic, TopicRole.Answerer, max: 1, ToleratesLoss);
         while (true)
         {
             byte[] asked = await subscription.TakeAsync(isAhead: false, cancellationToken).ConfigureAwait(false);
@@ -196,7 +200,11 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         catch (Exception lost) when (lost is QuorateOutcomeUnknownException or QuorateUnavailableException)
         {
             // The member notifies the requester that this client is gone.
-            client.Log.Log(LogEvent.ClientWork, Severity.Info, $"a reply to a request on the topic \"{topic}\" may be lost: {lost.Message}");
+            client.Log.Log(
+                LogEvent.ClientWork,
+                Severity.Info,
+                $"a reply to a request on the topic \"{topic}\" may be lost: {lost.Message}"
+            );
         }
     }
 

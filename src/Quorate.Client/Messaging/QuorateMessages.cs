@@ -72,6 +72,13 @@ public abstract class QuorateMessages
         Func<TRequest, CancellationToken, Task<TReply>> handler,
         CancellationToken cancellationToken
     ) => throw new NotSupportedException();
+
+    /// <summary>Returns a view for subscribers and handlers that recover from a missed message, or can do without it.</summary>
+    /// <remarks>
+    /// The client of an embedded member reconnects to return to that member, and can miss a message meanwhile. Other subscriptions and
+    /// handlers therefore postpone the return until they end. Those of this view do not.
+    /// </remarks>
+    public virtual QuorateMessages WithLossTolerance() => this;
 }
 
 /// <summary>Specifies the delivery guarantees of a topic.</summary>

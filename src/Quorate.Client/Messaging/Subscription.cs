@@ -9,9 +9,9 @@ namespace Quorate.Client;
 /// Long-polls a topic for at most <paramref name="max"/> messages or requests at a time. Each poll identifies the subscription, so a new
 /// member learns of it immediately after a failover.
 /// </summary>
-internal sealed class Subscription(ConnectedClient client, string topic, TopicRole role, int max) : IDisposable
+internal sealed class Subscription(ConnectedClient client, string topic, TopicRole role, int max, bool toleratesLoss) : IDisposable
 {
-    private readonly ulong _number = client.Messaging.Subscribe(topic);
+    private readonly ulong _number = client.Messaging.Subscribe(topic, toleratesLoss);
     private MessageCall? _call;
     private Task<byte[]>? _next;
 
@@ -80,7 +80,7 @@ internal sealed class Subscription(ConnectedClient client, string topic, TopicRo
 /// <summary>Holds a client's message windows and subscription numbers.</summary>
 internal sealed class Messaging
 {
-    private readonly ConcurrentDictionary<ulong, bool> _subscriptions = new();
+    private readonly ConcurrentDictionary<ulong, string> _lossSensitiveTopics = new();
     private long _number;
 
     /// <summary>Gets the window for published messages and replies, which the member acknowledges promptly.</summary>
@@ -98,17 +98,17 @@ internal sealed class Messaging
     /// <summary>Gets the window for requests, which stay open until their replies arrive.</summary>
     public MessageWindow Requests { get; } = new(MessageLimits.OpenBytes, MessageLimits.OpenQueries);
 
-    /// <inheritdoc cref="OwnMember.HasSubscriptions"/>
-    public bool HasSubscriptions() => !_subscriptions.IsEmpty;
+    /// <inheritdoc cref="OwnMember.FindSubscribedTopic"/>
+    public string? FindSubscribedTopic() => _lossSensitiveTopics.FirstOrDefault().Value;
 
-    /// <summary>Returns the number of a new subscription. That of the jobs' clock may miss a request, so it is not counted.</summary>
-    public ulong Subscribe(string topic)
+    /// <summary>Returns the number of a new subscription.</summary>
+    public ulong Subscribe(string topic, bool toleratesLoss)
     {
         ulong number = (ulong)Interlocked.Increment(ref _number);
-        if (!topic.StartsWith("jobs", StringComparison.Ordinal) || !topic.Contains(":clock:", StringComparison.Ordinal))
-            _subscriptions[number] = true;
+        if (!toleratesLoss)
+            _lossSensitiveTopics[number] = topic;
         return number;
     }
 
-    public void Unsubscribe(ulong number) => _subscriptions.TryRemove(number, out _);
+    public void Unsubscribe(ulong number) => _lossSensitiveTopics.TryRemove(number, out _);
 }

@@ -51,6 +51,7 @@ public class OwnMemberRouteTests
         var harness = ConnectElsewhere();
         (_serving, _hasSubscriptions) = (serving, hasSubscriptions);
         Assert.Null(SecondsUntilDial(harness));
+        Assert.Equal(hasSubscriptions ? 1 : 0, harness.LogLines.Count(static line => line.Contains("on the topic \"news\"")));
 
         (_serving, _hasSubscriptions) = (Cluster, false);
         Assert.NotNull(SecondsUntilDial(harness));
@@ -90,7 +91,7 @@ public class OwnMemberRouteTests
 
     private CoreHarness Connect(string own)
     {
-        var harness = new CoreHarness(new OwnMember(own, _ => _serving, () => _hasSubscriptions), []) { Cluster = Cluster };
+        var harness = new CoreHarness(new OwnMember(own, _ => _serving, () => _hasSubscriptions ? "news" : null), []) { Cluster = Cluster };
         harness.Connect();
         return harness;
     }

@@ -50,7 +50,7 @@ public sealed class SharedConnectionTests
             new QuorateClientOptions { ConnectionString = sender.Root.Core.Servers.All[0], WrapNetwork = sockets.Wrap }
         );
         await using var held = await client.GetLock("root").AcquireAsync(limit.Token);
-        using var subscription = new Subscription(client, "news", Wire.TopicRole.Subscriber, 1);
+        using var subscription = new Subscription(client, "news", Wire.TopicRole.Subscriber, 1, toleratesLoss: false);
         if (subscribes)
             await subscription.BeginAsync(limit.Token);
 

@@ -32,6 +32,7 @@ public class OwnMemberTests
         await using var changes = map.WatchAsync().GetAsyncEnumerator();
         await changes.MoveNextAsync();
         int first = written;
+        await using var news = (await client.Messages.WithLossTolerance().SubscribeAsync<int>("news")).GetAsyncEnumerator();
 
         var resumed = new TaskCompletionSource();
         MemberRunner.Of(member).Post(() => resumed.Task.Wait(Wait.Timeout));
@@ -39,6 +40,8 @@ public class OwnMemberTests
         resumed.SetResult();
         await WriteUntilAsync(sessionsAtOwn: 2);
 
+        await client.Messages.PublishAsync("news", 7);
+        Assert.Equal((true, 7), (await news.MoveNextAsync(), news.Current.Value));
         Assert.False(held.Lost.IsCancellationRequested);
         for (int next = first + 1; next <= written; next++)
             Assert.Equal((true, next), (await changes.MoveNextAsync(), changes.Current.Entry!.Value));
