@@ -26,18 +26,21 @@ internal static class Preloading
     }
 
     /// <summary>Loads the assemblies that an assembly refers to. With Native AOT, there are none.</summary>
+    /// <param name="servesHttp">Whether those of ASP.NET Core are needed too.</param>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "What the trimmer has removed is never needed.")]
-    public static void LoadReferences(Assembly root)
+    public static void LoadReferences(Assembly root, bool servesHttp = false)
     {
         if (!RuntimeFeature.IsDynamicCodeSupported)
             return;
         lock (s_loaded)
         {
-            foreach (var reference in root.GetReferencedAssemblies())
+            foreach (var reference in root.GetReferencedAssemblies().Where(name => servesHttp || !IsForHttp(name.Name!)))
                 if (s_loaded.Add(reference.Name!) && TryLoad(reference) is { } loaded && IsFollowed(reference.Name!))
                     LoadReferences(loaded);
         }
     }
+
+    private static bool IsForHttp(string name) => name.StartsWith("Microsoft.AspNetCore.", StringComparison.Ordinal);
 
     private static bool IsFollowed(string name) => Array.Exists(s_followed, prefix => name.StartsWith(prefix, StringComparison.Ordinal));
 
