@@ -31,19 +31,19 @@ public class BackgroundThrottleTests
     }
 
     [Theory]
-    [InlineData(BackgroundPace.Routine, 8192, 16, 256 * 1024)]
-    [InlineData(BackgroundPace.Routine, 8192, 15, int.MaxValue)]
-    [InlineData(BackgroundPace.Routine, 12288, 16, int.MaxValue)]
-    [InlineData(BackgroundPace.Urgent, 8192, 16, int.MaxValue)]
-    public void Pieces_are_small_only_beside_single_writes(object pace, int batchBytes, int batches, int expectedBytes)
+    [InlineData(BackgroundPace.Routine, 8192, 16, true)]
+    [InlineData(BackgroundPace.Routine, 8192, 15, false)]
+    [InlineData(BackgroundPace.Routine, 12288, 16, false)]
+    [InlineData(BackgroundPace.Urgent, 8192, 16, false)]
+    public void Pieces_are_small_only_beside_single_writes(object pace, int batchBytes, int batches, bool areSmall)
     {
         var throttle = new BackgroundThrottle(_ => Assert.Fail("An update must not pause."));
         for (int batch = 1; batch <= batches; batch++)
             throttle.Update((BackgroundPace)pace, batch * batchBytes);
-        Assert.Equal(expectedBytes, throttle.MaxPieceBytes);
+        Assert.Equal(areSmall ? BackgroundThrottle.LightPieceBytes : int.MaxValue, throttle.MaxPieceBytes);
     }
 
-    [Theory, InlineData(6), InlineData(10), InlineData(50)]
+    [Theory, InlineData(1), InlineData(10), InlineData(50)]
     public void Beside_single_writes_the_work_is_three_times_as_fast_as_the_journal(int batchesPerStep)
     {
         long written = 0;

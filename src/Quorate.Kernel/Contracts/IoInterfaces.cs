@@ -136,6 +136,9 @@ internal interface IDiskFile : IDisposable
 
     void Sync();
 
+    /// <summary>Passes a written range to the device, so that a later sync has less to do. The range need not be durable afterwards.</summary>
+    void WriteBack(long offset, int length) => Sync();
+
     /// <summary>Allocates disk space up to a length without writing. Fails with Full if there is not enough.</summary>
     void Allocate(long length);
 

@@ -20,6 +20,11 @@ internal sealed class LogCompactor(
     /// <summary>The bytes that one turn encodes, which takes well under a millisecond.</summary>
     public const int SliceBytes = 128 * 1024;
 
+    /// <summary>The bytes that one turn encodes while the disk has enough to write. They hardly delay a request.</summary>
+    private const int SmallSliceBytes = 16 * 1024;
+
+    private const long EnoughUnwrittenBytes = Limits.SnapshotUnwrittenBytes / 4 * 3;
+
     /// <summary>The slices per turn while memory waits for the snapshot. They are more bytes than a turn applies.</summary>
     private const int UrgentSlices = 8;
 
@@ -58,8 +63,10 @@ internal sealed class LogCompactor(
     /// <summary>Gets a value indicating whether a snapshot is due, but the store cannot begin another one yet.</summary>
     public bool AwaitsWriter { get; private set; }
 
-    /// <summary>Gets a value indicating whether a snapshot is being written, and the disk can take its next slice.</summary>
-    public bool WantsTurn => _writer is { } w && !_hasAllSlices && w.Unwritten < Limits.SnapshotUnwrittenBytes;
+    /// <summary>Gets a value indicating whether a snapshot is being written, and the disk soon needs its next slice.</summary>
+    public bool WantsTurn => MayEncode && (_writer!.IsUrgent || _writer.Unwritten < EnoughUnwrittenBytes);
+
+    private bool MayEncode => _writer is { } w && !_hasAllSlices && w.Unwritten < Limits.SnapshotUnwrittenBytes;
 
     private bool IsUrgent => _coverTo > Math.Max(log.NewestSnapshot.Index, log.Map.BeginIndex);
 
@@ -158,7 +165,7 @@ internal sealed class LogCompactor(
         if (_writer is not null)
         {
             _writer.IsUrgent = IsUrgent || driver.Status.WantsSnapshot;
-            for (int left = IsUrgent ? UrgentSlices : 1; left > 0 && WantsTurn; left--)
+            for (int left = IsUrgent ? UrgentSlices : 1; left > 0 && MayEncode; left--)
                 WriteSlice(_writer);
             return;
         }
@@ -259,7 +266,7 @@ internal sealed class LogCompactor(
 
     private void WriteSlice(SnapshotWriter writer)
     {
-        bool last = state.WriteSnapshotSlice(SliceBytes, _slice);
+        bool last = state.WriteSnapshotSlice(WantsTurn ? SliceBytes : SmallSliceBytes, _slice);
         if (_slice.Length > 1)
             writer.Append(_slice.Written);
         if (!last)

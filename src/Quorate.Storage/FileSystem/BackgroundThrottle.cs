@@ -23,21 +23,25 @@ internal sealed class BackgroundThrottle(Action<int> sleep)
     private const int StepMillis = 5,
         RoutineBytesPerMilli = 48 * 1024,
         BackupBytesPerMilli = 16 * 1024,
-        IdleSteps = 10;
+        IdleMillis = 50;
 
     /// <summary>A batch with a single small write takes two blocks. The load is light after a number of such batches in a row.</summary>
     private const int SmallBatchBytes = 2 * Limits.BlockBytes,
         LightBatches = 16;
 
-    private const int LightPieceBytes = 256 * 1024,
-        LightBytesPerMilli = 24 * 1024,
-        LightLead = 3;
+    private const int LightStepMillis = 1,
+        LightBytesPerMilli = 16 * 1024,
+        LightLead = 3,
+        MaxLightLagBytes = 512 * 1024;
+
+    /// <summary>On other systems, <see cref="IDiskFile.WriteBack"/> is a sync, so there must be fewer pieces.</summary>
+    public static readonly int LightPieceBytes = (OperatingSystem.IsLinux() ? 32 : 256) * 1024;
 
     private volatile BackgroundPace _pace;
     private long _journalBytes,
         _seenBytes,
         _resumedAtBytes;
-    private int _unchangedSteps;
+    private int _unchangedMillis;
     private volatile int _smallBatches;
 
     /// <inheritdoc cref="IDisk.MaxPieceBytes"/>
@@ -61,32 +65,32 @@ internal sealed class BackgroundThrottle(Action<int> sleep)
         if (IsLight)
             return PauseUnderLightLoad(bytes);
         var (bytesPerMilli, lead) = _pace == BackgroundPace.Backup ? (BackupBytesPerMilli, 2) : (RoutineBytesPerMilli, 4);
-        return Wait(Volatile.Read(ref _journalBytes) + bytes / lead, bytes / bytesPerMilli);
+        return Wait(Volatile.Read(ref _journalBytes) + bytes / lead, bytes / bytesPerMilli, StepMillis);
     }
 
     /// <summary>Counts the journal's growth from the previous pause. Otherwise the many pauses would let the work fall behind.</summary>
     private bool PauseUnderLightLoad(int bytes)
     {
-        long until = Math.Max(_resumedAtBytes, Volatile.Read(ref _journalBytes) - 2 * LightPieceBytes) + bytes / LightLead;
-        bool isBusy = Wait(until, bytes / LightBytesPerMilli);
+        long until = Math.Max(_resumedAtBytes, Volatile.Read(ref _journalBytes) - MaxLightLagBytes) + bytes / LightLead;
+        bool isBusy = Wait(until, bytes / LightBytesPerMilli, LightStepMillis);
         _resumedAtBytes = Math.Min(until, Volatile.Read(ref _journalBytes));
         return isBusy;
     }
 
     /// <summary>Waits until the journal has reached a size. Returns false if the journal is idle, or the time is too short to wait.</summary>
-    private bool Wait(long until, int maxMillis)
+    private bool Wait(long until, int maxMillis, int stepMillis)
     {
-        int steps = maxMillis / StepMillis;
+        int steps = maxMillis / stepMillis;
         for (int step = 0; step < steps; step++)
         {
             long written = Volatile.Read(ref _journalBytes);
-            _unchangedSteps = written == _seenBytes ? _unchangedSteps + 1 : 0;
+            _unchangedMillis = written == _seenBytes ? Math.Min(_unchangedMillis + stepMillis, IdleMillis) : 0;
             _seenBytes = written;
-            if (_unchangedSteps >= IdleSteps)
+            if (_unchangedMillis >= IdleMillis)
                 return false;
             if (written >= until || _pace == BackgroundPace.Urgent)
                 break;
-            sleep(StepMillis);
+            sleep(stepMillis);
         }
         return steps > 0;
     }

@@ -18,11 +18,13 @@ internal static unsafe partial class Libc
     public const int EDQUOT = 122,
         EAGAIN = 11,
         EINVAL = 22,
+        ENOSYS = 38,
         EOPNOTSUPP = 95;
     public const int LOCK_EX = 2,
         LOCK_NB = 4,
         LOCK_UN = 8,
         POSIX_FADV_DONTNEED = 4,
+        SYNC_FILE_RANGE_WRITE_AND_WAIT = 7,
         F_SETFL = 4;
 
     /// <summary>O_DIRECT has a different value on ARM.</summary>
@@ -44,6 +46,9 @@ internal static unsafe partial class Libc
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int fdatasync(int fd);
+
+    [LibraryImport("libc", SetLastError = true)]
+    public static partial int sync_file_range(int fd, long offset, long length, int flags);
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int ftruncate(int fd, long length);

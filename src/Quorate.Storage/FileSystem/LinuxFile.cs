@@ -80,6 +80,16 @@ internal sealed unsafe class LinuxFile : IDiskFile
             throw Libc.LastError(_path, "fdatasync");
     }
 
+    /// <summary>Does not flush the device's cache, except in a sandbox that lacks the call. A later sync would not repeat its error.</summary>
+    public void WriteBack(long offset, int length)
+    {
+        if (Libc.sync_file_range(_fd, offset, length, Libc.SYNC_FILE_RANGE_WRITE_AND_WAIT) == 0)
+            return;
+        if (Marshal.GetLastPInvokeError() is not (Libc.ENOSYS or Libc.EPERM or Libc.EINVAL or Libc.EOPNOTSUPP))
+            throw Libc.LastError(_path, "sync_file_range");
+        Sync();
+    }
+
     public void Allocate(long length)
     {
         int error;

@@ -54,14 +54,13 @@ internal readonly record struct SnapshotCheck(bool IsIntact, long BadOffset, lon
         for (long number = 0; at < length; number++)
         {
             int want = (int)Math.Min(block.Length, length - at);
-            if (!TryRead(file, at, block.AsSpan(0, want)))
+            if (!TryReadPaced(file, at, block.AsSpan(0, want), throttling))
                 return new(false, at, 0, null);
             if (!SnapshotFormat.TryOpen(block.AsSpan(0, want), partition, identity, number, out int content, out int bytes, out bool last))
                 return new(false, at, 0, null);
             if (number == 0)
                 configuration = FirstAppend(block.AsSpan(SnapshotFormat.HeadBytes, content));
             at += bytes;
-            throttling?.Throttle(bytes / 4); // reading costs less than encoding and writing
             if (!last)
                 continue;
             var counts = SnapshotFormat.ReadCounts(block.AsSpan(SnapshotFormat.HeadBytes, content));
@@ -69,6 +68,21 @@ internal readonly record struct SnapshotCheck(bool IsIntact, long BadOffset, lon
             return new(whole, whole ? 0 : at - bytes, at, configuration) { Trailer = SnapshotFormat.ReadTrailer(block.AsSpan(0, bytes)) };
         }
         return new(false, at, 0, null);
+    }
+
+    /// <summary>Reads with larger pieces and shorter pauses than a write has, because reading costs less.</summary>
+    private static bool TryReadPaced(IDiskFile file, long at, Span<byte> into, IDisk? throttling)
+    {
+        while (!into.IsEmpty)
+        {
+            int length = throttling is null ? into.Length : (int)Math.Min(into.Length, 2L * throttling.MaxPieceBytes);
+            if (!TryRead(file, at, into[..length]))
+                return false;
+            throttling?.Throttle(length / 4);
+            at += length;
+            into = into[length..];
+        }
+        return true;
     }
 
     private static bool TryRead(IDiskFile file, long at, Span<byte> into)
