@@ -67,6 +67,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     /// <summary>Gets whether a frame is being sent or received in pieces. On other threads, the value is only a hint.</summary>
     public bool IsTransferring => _channel.IsUploading || _channel.Pacing is { Received.Length: > 0 };
+    private bool IsInTransit => IsTransferring || Queries.HasUnrepeatable();
     public bool IsStopped => _channel.Phase == SessionPhase.Stopped;
     public long Zxid => _channel.Zxid;
     public string Server => _dialer.Server;
@@ -104,8 +105,8 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     public long Poll(Instant now)
     {
         BeginTurn(now);
-        if (_session.ShouldMoveToOwnMember() && !IsTransferring && !Queries.HasUnrepeatable)
-            _session.MoveToOwnMember();
+        if (_dialer.Own is { } own)
+            ReturnToOwnMember(own);
         if (_session.HasRedundantConnection && !Queries.CarriesMessages)
             _session.MoveToChannel();
         _session.Poll(this);
@@ -376,6 +377,19 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
             _haveReadsFilledLink = !_channel.HasCapacity;
         }
         Commands.SendQueued();
+    }
+
+    /// <summary>A busy sender has a message in transit at almost every check, so a postponed move uses the first gap.</summary>
+    private void ReturnToOwnMember(OwnMemberRoute own)
+    {
+        if (own.IsPostponed && !IsInTransit)
+            own.Resume(_channel.Now);
+        if (!_session.ShouldMoveToOwnMember())
+            return;
+        if (IsInTransit)
+            _session.PostponeMove();
+        else
+            _session.MoveToOwnMember();
     }
 
     private void SendRead(long id)

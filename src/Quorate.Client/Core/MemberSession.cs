@@ -336,6 +336,8 @@ internal sealed class MemberSession(
     public bool ShouldMoveToOwnMember() =>
         channel.IsServed && dialer.Own?.Check(dialer.Server, channel.Now, log) == true && LostAt - channel.Now > 3 * ResponseTimeout;
 
+    public void PostponeMove() => dialer.Own!.Postpone(dialer.Server, log);
+
     public void MoveToOwnMember()
     {
         Disconnect("the session moves to the member in this process", isPlanned: true);

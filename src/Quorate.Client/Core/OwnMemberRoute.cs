@@ -16,8 +16,11 @@ internal sealed class OwnMemberRoute(OwnMember own, ClientSettings settings)
     private const int MaxChecks = 96;
     private const long LastingMicros = 60_000_000;
 
+    private const int PostponementsUntilWarning = 20;
+
     private int _required = MinChecks;
     private int _passed;
+    private long _postponements;
     private long _usedSince = Instant.Never;
     private bool _wasDialed;
     private bool _hasReportedStay;
@@ -26,6 +29,8 @@ internal sealed class OwnMemberRoute(OwnMember own, ClientSettings settings)
 
     /// <summary>Gets when <see cref="Check"/> is due, provided that a member serves the session.</summary>
     public long CheckAt { get; private set; }
+
+    public bool IsPostponed => _postponements > 0;
 
     private bool Serves => own.ClusterServing(settings.Partition) is not 0 and var cluster && !settings.Identity.IsOther(cluster);
 
@@ -43,6 +48,21 @@ internal sealed class OwnMemberRoute(OwnMember own, ClientSettings settings)
         _passed = Serves ? Math.Min(_passed + 1, _required) : 0;
         return _passed == _required && !MustStayForMessages(server, log);
     }
+
+    /// <summary>Records that a move is due, but would interrupt a call.</summary>
+    public void Postpone(string server, IEventLog log)
+    {
+        if (++_postponements == PostponementsUntilWarning)
+            log.Log(
+                LogEvent.ClientConnected,
+                Severity.Warning,
+                $"the client stays at {server} instead of returning to its own member, because it always has a message, a request or a "
+                    + "large value in transit. It returns at the first pause"
+            );
+    }
+
+    /// <summary>Makes the check for a postponed move due at once.</summary>
+    public void Resume(long now) => (_postponements, CheckAt) = (0, now);
 
     private bool MustStayForMessages(string server, IEventLog log)
     {
@@ -66,7 +86,7 @@ internal sealed class OwnMemberRoute(OwnMember own, ClientSettings settings)
             _required = MinChecks;
         if (CheckAt == Instant.Never)
             CheckAt = now;
-        (_usedSince, _hasReportedStay) = (Instant.Never, false);
+        (_usedSince, _hasReportedStay, _postponements) = (Instant.Never, false, 0);
     }
 
     /// <summary>Returns whether the next attempt goes to the local member, and counts it. Only the first one needs no checks.</summary>

@@ -14,11 +14,17 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
     /// <summary>Gets whether the current connection was used for messages. A reconnect could then lose some of them.</summary>
     public bool CarriesMessages { get; private set; }
 
-    /// <summary>Gets whether a reconnect would fail a query.</summary>
-    public bool HasUnrepeatable => _inOrder.Any(static query => query.IsUnrepeatable && query.IsSent);
-
     /// <summary>Gets when <see cref="TakeProbe"/> must be called next.</summary>
     public long ProbeAt { get; private set; } = Instant.Never;
+
+    /// <summary>Returns whether a reconnect would fail a query.</summary>
+    public bool HasUnrepeatable()
+    {
+        foreach (var query in _inOrder)
+            if (query.IsUnrepeatable && query.IsSent)
+                return true;
+        return false;
+    }
 
     /// <summary>Returns whether a ping is due for <see cref="Query.ProbesMember"/>, and schedules the next one.</summary>
     public bool TakeProbe()

@@ -57,6 +57,24 @@ public class OwnMemberRouteTests
         Assert.NotNull(SecondsUntilDial(harness));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_busy_sender_moves_between_two_messages_unless_it_has_just_subscribed(bool subscribes)
+    {
+        var harness = ConnectElsewhere();
+        var first = new Publication();
+        harness.Core.Queries.Submit(first);
+        Assert.Null(SecondsUntilDial(harness));
+
+        _hasSubscriptions = subscribes;
+        var reply = new ByteReader([]);
+        Assert.True(harness.Core.Queries.TryComplete(first.Id, AnswerCode.Done, ref reply));
+        harness.Core.Queries.Submit(new Publication());
+        harness.Poll();
+
+        Assert.Equal(!subscribes, harness.Core.Server == Own);
+        Assert.Single(harness.LogLines, static line => line.Contains("in transit"));
+    }
+
     [Fact]
     public void Returns_become_rarer_until_one_lasts()
     {
@@ -103,5 +121,14 @@ public class OwnMemberRouteTests
         harness.Connect();
         Assert.NotEqual(Own, harness.Core.Server);
         return harness;
+    }
+
+    private sealed class Publication() : Query(MessageLimits.Kind, [1], (byte)MessageOperation.Publish)
+    {
+        protected internal override bool IsUnrepeatable => true;
+
+        protected internal override void OnReply(AnswerCode code, ref ByteReader rest) { }
+
+        protected internal override void OnUnavailable(string reason) => Assert.Fail(reason);
     }
 }
