@@ -102,6 +102,8 @@ internal sealed class Inbox(Func<Guid, PieceRequest, Task<byte[]>> request, Acti
             sender.RetryAt = Environment.TickCount64 + RetryMillis;
             if (++sender.Failures < MaxFailures)
                 return false;
+            if (sender.IsStartUnknown)
+                logger.LogWarning("Earlier messages from the SignalR server {Server} may be missing: it does not answer.", later.Sender);
         }
         (sender.IsStartUnknown, sender.Failures) = (false, 0);
         if (sender.Next == missing)

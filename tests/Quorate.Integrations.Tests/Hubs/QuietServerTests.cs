@@ -50,6 +50,28 @@ public sealed class QuietServerTests : IAsyncLifetime
         Assert.False(receiver.Log.Contains("were lost"));
     }
 
+    [Fact]
+    public async Task A_server_warns_if_an_unknown_sender_does_not_say_what_it_has_sent_before()
+    {
+        string topic = $"signalr:{typeof(NewsHub)}";
+        using var timeout = new CancellationTokenSource(Wait.Timeout);
+        await using var pieces = (await _direct.Messages.SubscribeAsync<byte[]>(topic, timeout.Token)).GetAsyncEnumerator();
+        await using (var sender = await HubServer.StartAsync(_direct))
+            for (int i = 0; i < 2; i++)
+            {
+                await sender.Clients.All.SendAsync("Text", $"headline {i}");
+                do Assert.True(await pieces.MoveNextAsync());
+                while (pieces.Current.Value.AsSpan().IndexOf("headline"u8) < 0);
+            }
+        await using var receiver = await HubServer.StartAsync(_direct);
+        var reader = await receiver.ConnectAsync();
+
+        await _direct.Messages.PublishAsync(topic, pieces.Current.Value);
+
+        await reader.ExpectAsync("headline 1");
+        Assert.True(receiver.Log.Contains("may be missing"));
+    }
+
     [Theory, InlineData(true, true), InlineData(true, false), InlineData(false, true)]
     public async Task A_worker_that_sends_and_exits_waits_until_its_message_has_arrived(bool isWorkerCutOff, bool stops)
     {
