@@ -5,7 +5,7 @@ namespace Quorate.Report;
 /// <summary>Builds bench/Embedded from packages, outside the checkout, so that the applications have none of its settings.</summary>
 internal sealed class EmbeddedApplications(Run run) : IDisposable
 {
-    public const string Release = "0.3.0";
+    public const string Release = Builds.Previous;
     private const string DotNext = "DotNext.Net.Cluster";
     private static readonly string[] s_flags = ["-c", "Release", "-v", "quiet", "-m:1", "-p:RunAnalyzers=false", "-p:NuGetAudit=false"];
     private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("quorate-embedded-");
