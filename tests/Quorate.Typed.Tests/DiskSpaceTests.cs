@@ -39,6 +39,39 @@ public class DiskSpaceTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_leader_classifies_the_decision_of_a_reader_by_its_parts(bool deletes)
+    {
+        var cluster = new TypedCluster();
+        FillDisks(cluster);
+        cluster.Network.Until(() => !cluster.Leader.Member.Sessions.HasDiskSpace);
+        var (change, decision) = (new ByteWriter(), new ByteWriter());
+        default(FenceMark).Write(change);
+        change.Int32(1);
+        new DataChange { Action = deletes ? DataAction.Remove : DataAction.Set, Key = [1] }.Write(change);
+        new TransactionId(1, 1).Write(decision);
+        decision.Bool(false);
+        decision.Int32(0); // other partitions
+        decision.Int32(1); // parts
+        new TransactionPart
+        {
+            Kind = PrimitiveKind.Map,
+            Name = "M"u8,
+            Operation = (byte)DataOperation.Change,
+            Arguments = change.Written,
+        }.Write(decision);
+        var command = new PrimitiveRequest
+        {
+            Kind = PrimitiveKind.Transaction,
+            Operation = (byte)TransactionOperation.Decide | TransactionLog.ByReader,
+            Arguments = decision.Written,
+        };
+
+        Assert.Equal(deletes, CapacityRules.CheckNumbered(command, cluster.Leader.Member.Sessions) is null);
+    }
+
+    [Theory]
     [InlineData(5_000, true, TreeError.SystemError)]
     [InlineData(100, true, TreeError.NoNode)]
     [InlineData(5_000, false, TreeError.NoNode)]

@@ -26,8 +26,15 @@ internal static class CapacityRules
 
     /// <summary>Repeats the check for disk space at the leader. A custom primitive's request passes, because it may delete data.</summary>
     /// <returns>The reason for the refusal, or <see langword="null"/>.</returns>
-    public static string? CheckNumbered(in PrimitiveRequest command, ISessions sessions) =>
-        !sessions.HasDiskSpace && command.Kind != PrimitiveKind.Own && NeedsDiskSpace(ClientRequest.Of(command)) ? DisksFull : null;
+    public static string? CheckNumbered(in PrimitiveRequest command, ISessions sessions)
+    {
+        if (sessions.HasDiskSpace || command.Kind == PrimitiveKind.Own)
+            return null;
+        // The client's member adds this mark after its own check, and the table of operations does not list marked codes.
+        int mark = command.Kind == PrimitiveKind.Transaction ? TransactionLog.ByReader : 0;
+        byte code = (byte)(command.Operation & ~mark);
+        return NeedsDiskSpace(new(RequestPath.Command, command.Kind, command.Name, code, command.Arguments)) ? DisksFull : null;
+    }
 
     /// <summary>Checks whether a request is refused while the disks are full.</summary>
     public static bool NeedsDiskSpace(in ClientRequest request)
