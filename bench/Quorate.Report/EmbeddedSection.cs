@@ -45,7 +45,7 @@ internal sealed class EmbeddedSection(Run run)
             """
         );
         await section.CompareStartsAsync([map, released, .. others]);
-        await section.CompareWarmAsync([map, new("Quorate, state machine", current, "StateMachineNode.Start"), .. others]);
+        await section.CompareWarmAsync([map, released, new("Quorate, state machine", current, "StateMachineNode.Start"), .. others]);
     }
 
     private async Task CompareStartsAsync(Subject[] subjects)
