@@ -90,7 +90,8 @@ internal sealed partial class Messenger
         if (_others.RemoveAll(o => o.Id == peer) == 0)
             return;
         _topics.Forget(peer);
-        FailRequestsOf(peer);
+        if (_unicasts.Count + _pendingReplies.Count > 0) // its first call compiles many methods, which would delay the election
+            FailRequestsOf(peer);
         _tree.Down(_now, peer, _treeOutbox);
     }
 
