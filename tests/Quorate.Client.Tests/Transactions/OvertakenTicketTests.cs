@@ -8,7 +8,7 @@ public sealed class OvertakenTicketTests(KeyedMemberFixture member) : IClassFixt
 {
     private const long FutureTicket = long.MaxValue - 1;
 
-    /// <summary>Either the own ticket is from before the clock went back, or the rivals' tickets are from a slower clock.</summary>
+    /// <summary>Either the waiter's ticket is from before the clock went back, or the rivals' tickets are from a slower clock.</summary>
     [Theory, InlineData(true), InlineData(false)]
     public async Task A_transaction_commits_although_lower_tickets_keep_arriving(bool isFromFuture)
     {
