@@ -441,4 +441,7 @@ internal enum RowChanges : byte
 
     /// <summary>The row expired. Its primitive is notified, as at the end of the owner's session.</summary>
     Notify = 64,
+
+    /// <summary>The aspects that give the row a new version. Renewing a time to live does not.</summary>
+    Versioned = New | Value | Owner,
 }

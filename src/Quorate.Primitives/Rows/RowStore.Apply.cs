@@ -167,12 +167,9 @@ internal sealed partial class RowStore
         else
             Change(row, what, value, version, owner, marks, end);
         History.OnWritten(key, value, end.TtlMillis);
-        if (IsChange(what))
+        if ((what & RowChanges.Versioned) != 0)
             NotifyWatcher(key, version, isThere: true, _rows.Value(row));
     }
-
-    /// <summary>Checks whether a change gives the row a new version. Renewing a time to live does not.</summary>
-    private static bool IsChange(RowChanges what) => (what & (RowChanges.New | RowChanges.Value | RowChanges.Owner)) != 0;
 
     private int Insert(
         ReadOnlySpan<byte> key,
@@ -222,7 +219,7 @@ internal sealed partial class RowStore
         }
         if ((what & RowChanges.Expiry) != 0)
             _rows.SetExpiry(row, end);
-        if (IsChange(what))
+        if ((what & RowChanges.Versioned) != 0)
             _rows[row].Version = version;
         _digest += FingerprintOf(row);
     }

@@ -34,11 +34,7 @@ internal sealed partial class RowStore
 
     public LargeAnswers LargeAnswers { get; } = new();
 
-    /// <summary>Returns the reason why a command is refused, or null.</summary>
-    public delegate string? CommandRefusal(in PrimitiveRequest command);
-
-    /// <summary>Gets or sets the leader's check for disk space, for large commands that are already numbered (sessions.md §4.4).</summary>
-    public CommandRefusal? DiskRefusal { get; set; }
+    public LeaderDiskCheck DiskCheck { get; } = new();
 
     internal void Prepare(in PrepareContext context, ReadOnlySpan<byte> request, ByteWriter transaction)
     {
@@ -81,7 +77,7 @@ internal sealed partial class RowStore
     private void PrepareCommand(in PrepareContext context, in PrimitiveRequest command)
     {
         bool mustWait = _view.HasLeader && LargeAnswers.MustWait(command, context.Session, _rows);
-        if (!mustWait && !TryRefuseForDisk(command))
+        if (!mustWait && !DiskCheck.TryRefuse(command, _view.HasLeader, _answer))
             Run(context, command);
         // No transaction locks this row, so the client's member tells it at once to send the command again.
         if (
@@ -91,17 +87,6 @@ internal sealed partial class RowStore
             Postpone([(byte)AnswerCode.Locked, .. RowKeys.WasUsed]);
         if (!_isPostponed)
             _numbers.Add(context.Sequence, context.Session, command.Number);
-    }
-
-    private bool TryRefuseForDisk(in PrimitiveRequest command)
-    {
-        if (command.Arguments.Length <= Kernel.Limits.MaxFullDiskWriteBytes || !_view.HasLeader)
-            return false;
-        if (DiskRefusal?.Invoke(command) is not { } reason)
-            return false;
-        _answer.Byte((byte)AnswerCode.NoRoom);
-        _answer.Text(reason);
-        return true;
     }
 
     private void Run(in PrepareContext context, in PrimitiveRequest command)

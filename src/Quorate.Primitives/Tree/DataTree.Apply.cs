@@ -20,10 +20,10 @@ internal sealed partial class DataTree
         switch (op)
         {
             case TreeOp.Error:
-                ApplyError(ref r, output);
+                FailedWrites.CopyError(ref r, output);
                 break;
             case TreeOp.FailedMulti:
-                ApplyFailedMulti(ref r, output);
+                FailedWrites.CopyMulti(ref r, output);
                 break;
             case TreeOp.Multi:
                 int count = r.Int32();
@@ -211,24 +211,6 @@ internal sealed partial class DataTree
         if (node == 0)
             throw new InvariantException("Tree.Apply", "a transaction names a node that does not exist");
         return node;
-    }
-
-    private static void ApplyError(ref ByteReader r, ByteWriter? output)
-    {
-        var op = (TreeOp)r.Byte();
-        int error = r.Int32();
-        if (output is not null)
-            TreeTransactions.Error(output, op, error);
-    }
-
-    private static void ApplyFailedMulti(ref ByteReader r, ByteWriter? output)
-    {
-        int count = r.Count(5);
-        var entries = r.Bytes(count * 5);
-        if (output is null)
-            return;
-        TreeTransactions.FailedMulti(output, count);
-        output.Bytes(entries);
     }
 
     private static void Done(ByteWriter? output, TreeOp op)

@@ -176,8 +176,7 @@ internal sealed partial class Messenger
     {
         if (!_pendingReplies.Remove(ticket, out var reply))
             return;
-        _deadlines.Remove((reply.Until, ticket));
-        reply.By.Tickets.Remove(ticket);
+        reply.End(ticket, _deadlines);
         SendResult(reply.From, reply.Number, end, value);
     }
 
@@ -261,13 +260,9 @@ internal sealed partial class Messenger
         foreach (var (ticket, reply) in _pendingReplies.Where(a => a.Value.From == peer).ToArray())
         {
             _pendingReplies.Remove(ticket);
-            _deadlines.Remove((reply.Until, ticket));
-            reply.By.Tickets.Remove(ticket);
+            reply.End(ticket, _deadlines);
         }
     }
-
-    /// <summary>A request that was delivered to a local listener.</summary>
-    private readonly record struct PendingReply(ReplicaId From, ulong Number, Listener By, long Until);
 
     /// <summary>The outcome of a message, to be sent to the member that it came from.</summary>
     private readonly record struct Report(ReplicaId To, ulong Number, MessageOutcome End, byte[] Value);

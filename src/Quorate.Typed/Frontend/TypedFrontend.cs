@@ -41,7 +41,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         space.GroupChecks.IsDeclared = cluster.IsDeclared;
         space.GroupChecks.WithHealth = cluster.ListWithHealth;
         space.MemoryRefusal = () => sessions.RefuseForMemory(Wire.CapacityNeed.Data);
-        space.DiskRefusal = (in Wire.PrimitiveRequest command) => CapacityRules.CheckNumbered(command, sessions);
+        space.DiskCheck.Refusal = (in Wire.PrimitiveRequest command) => CapacityRules.CheckNumbered(command, sessions);
         space.LargeAnswers.BytesElsewhere = () => sessions.ExpandedBytesElsewhere;
     }
 
