@@ -144,7 +144,7 @@ internal sealed partial class Partition(
         long wanted = Math.Min(Host.NextWake, membership.NextWake);
         bool leads = Status.Role == Role.Leader;
         if (number == 0)
-            _due = _wake = leads ? AlignRootToGrid(wanted, GridMicros) : wanted;
+            _due = _wake = leads ? Math.Min(AlignRootToGrid(wanted, GridMicros), sessions.NextSweepWake) : wanted;
         else
             (_due, _wake) = AlignToGrid(now.Micros, wanted, GridMicros, leads, IsIdle(now));
         if (Host.HasPendingWork)
