@@ -143,6 +143,7 @@ internal sealed partial class Partition(
         membership.Poll(now);
         long wanted = Math.Min(Host.NextWake, membership.NextWake);
         bool leads = Status.Role == Role.Leader;
+        // The sweep of TTL nodes is not aligned, because its configured interval may be shorter than a heartbeat.
         if (number == 0)
             _due = _wake = leads ? Math.Min(AlignRootToGrid(wanted, GridMicros), sessions.NextSweepWake) : wanted;
         else

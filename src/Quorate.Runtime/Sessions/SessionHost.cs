@@ -326,8 +326,6 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     public List<Proposal> Proposals => _proposals.Pending;
     public long AnsweredUpTo => _follower.ReportedUpTo;
-
-    /// <summary>Gets the part of <see cref="NextWake"/> that must not be rounded to a heartbeat, because the user has configured it.</summary>
     public long NextSweepWake => _context.NextSweepWake;
 
     public long NextWake
