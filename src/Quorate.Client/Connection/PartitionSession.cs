@@ -262,9 +262,10 @@ internal sealed class PartitionSession
         return true;
     }
 
+    /// <summary>Runs posted work. Work for a stopped core waits for the end, so that its caller's next call is routed anew.</summary>
     private void RunPosted()
     {
-        while (_posted.TryDequeue(out var work))
+        while ((_hasEnded || !Core.IsStopped) && _posted.TryDequeue(out var work))
         {
             _unfinished = work;
             work(this);
