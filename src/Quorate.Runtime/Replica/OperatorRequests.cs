@@ -10,7 +10,7 @@ internal sealed class OperatorRequests
     public List<Proposal> Proposals { get; } = [];
 
     /// <summary>Registers the callback of a new request, and returns the request's id.</summary>
-    public long Register(Action<AnswerKind, string?> answer)
+    private long Register(Action<AnswerKind, string?> answer)
     {
         _unanswered.Add(++_lastId, answer);
         return _lastId;
@@ -18,6 +18,18 @@ internal sealed class OperatorRequests
 
     public void Propose(ProposalKind kind, ClusterConfiguration? configuration, ReplicaId target, Action<AnswerKind, string?> answer) =>
         Proposals.Add(new Proposal(Register(answer), kind, default, configuration, target));
+
+    /// <summary>Passes the request to the core, or refuses it if the core has not started and would never answer.</summary>
+    public void AcceptLoss(Instant now, CoreDriver driver, long[] indexes, Action<AnswerKind, string?> answer)
+    {
+        driver.Now = now;
+        if (driver.PendingStart is not { } recovered)
+            driver.Notify(new AcceptLoss(Register(answer), indexes));
+        else if (recovered.Mark.Count == 0)
+            answer(AnswerKind.Refused, "nothing is damaged at this member");
+        else
+            answer(AnswerKind.Refused, "this member is still verifying its data directory; start the other members, and try again");
+    }
 
     public void Answer(long id, AnswerKind kind, string? text)
     {

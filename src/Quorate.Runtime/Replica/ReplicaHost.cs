@@ -298,7 +298,7 @@ internal class ReplicaHost
     {
         if (Status.Marked > 0)
             History.RaiseAcceptedLosses(History.AcceptedLosses + 1); // before the election that the loss allows
-        Notify(now, new AcceptLoss(_operators.Register(answer), indexes));
+        _operators.AcceptLoss(now, _driver, indexes, answer);
     }
 
     /// <summary>Collects the protocol's own status details for operators.</summary>

@@ -35,6 +35,20 @@ public class SupersededQuorumTests
     }
 
     [Fact]
+    public void A_member_that_still_verifies_its_directory_answers_a_request_to_accept_a_loss()
+    {
+        var cluster = Grown("raft", out var copy);
+        cluster.RestartOn([copy], 1);
+        var host = cluster[1].Member.Host!;
+        AnswerKind? answer = null;
+
+        host.AcceptLoss(new Instant(cluster.Schedule.NowMicros, 0), [1], (kind, _) => answer = kind);
+
+        Assert.False(host.Begun);
+        Assert.Equal(AnswerKind.Refused, answer);
+    }
+
+    [Fact]
     public void Such_a_copy_is_outvoted_if_it_has_served_alone()
     {
         var cluster = Grown("raft", out var copy);
