@@ -59,6 +59,8 @@ internal sealed class PartitionLossDetector(
 
     public void OnLinkDown(ReplicaId peer)
     {
+        if (_reportedAt.Count == 0)
+            return; // compiling the query would delay a member's first failover
         foreach (var known in _reportedAt.Keys.Where(k => k.Member == peer.Value).ToArray())
             _reportedAt.Remove(known);
     }

@@ -27,6 +27,8 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
             throw new NetworkException("cannot create an epoll set: " + Libc.Error(Marshal.GetLastPInvokeError()));
         _slots[WakeupSlot] = Wakeup;
         Control(Libc.EPOLL_CTL_ADD, ((EventWakeup)Wakeup).Number, Libc.EPOLLIN, WakeupSlot);
+        // The runtime compiles and fills its table of socket errors at the first error, which would otherwise delay a failover.
+        _ = EpollConnection.ReasonOf(Libc.EAGAIN);
     }
 
     private protected override void Register(SocketListener listener)
