@@ -78,7 +78,7 @@ internal sealed partial class SnapshotStore
         // Once that has failed, the headroom alone must not keep writes refused.
         long step = _journal.Ring.ReserveShort ? Limits.BlockBytes : Math.Max(ReserveSlack / 4, Limits.BlockBytes),
             bytes = Math.Max(_reserveBytes, (ReserveNeeded + step) / step * step);
-        _growing = new GrowReserveWork(_folder, _becoming, _reserve, bytes);
+        _growing = new GrowReserveWork(_folder, _becoming, _reserve, bytes, minBytes: _largestState + SnapshotFormat.BlockBytes);
         _reserveRetryAt = Instant.Never;
         _growAt = now.Micros;
         _disk.Submit(DiskQueue.Background, _growing);

@@ -121,12 +121,12 @@ internal sealed class PurgeSnapshotsWork(string folder, int partition) : DiskWor
 }
 
 /// <summary>Allocates the reserve up to the required size, without writing to it (storage.md §3.3).</summary>
-internal sealed class GrowReserveWork(string folder, FormerSnapshot? former, IDiskFile? file, long bytes) : PreallocationWork
+internal sealed class GrowReserveWork(string folder, FormerSnapshot? former, IDiskFile? file, long bytes, long minBytes) : PreallocationWork
 {
     public long Bytes { get; } = bytes;
     public IDiskFile? File { get; private set; } = file;
 
-    /// <summary>Gets the size of the reserve before the attempt to grow it.</summary>
+    /// <summary>Gets the size of the reserve if it could not grow to <see cref="Bytes"/>.</summary>
     public long Reached { get; private set; }
 
     public override void Run(IDisk disk)
@@ -140,7 +140,16 @@ internal sealed class GrowReserveWork(string folder, FormerSnapshot? former, IDi
         }
         File ??= disk.Open(path, create: true);
         Reached = File.Length;
-        File.Allocate(Bytes);
+        try
+        {
+            File.Allocate(Bytes);
+        }
+        catch (DiskException e) when (e.Failure == DiskFailure.Full && Reached < minBytes && minBytes < Bytes)
+        {
+            File.Allocate(minBytes); // otherwise a new segment would take the space that the next snapshot needs
+            Reached = minBytes;
+            throw;
+        }
         IsWriting = true;
         File.Sync();
     }

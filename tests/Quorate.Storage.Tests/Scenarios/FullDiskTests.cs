@@ -322,6 +322,21 @@ public class FullDiskTests
     }
 
     [Fact]
+    public void The_reserve_holds_the_state_even_if_its_slack_does_not_fit()
+    {
+        const int Segment = StorageOptions.SmallSegmentBytes;
+        var member = new TestMember(StorageLevel.Disk, simulated: true, segmentBytes: Segment);
+        member.Open();
+        member.AdvanceUntil(() => member.Store.Journal.Segments.Spare == 2 && member.Store.Snapshots.ReserveBytes > 0, "space is reserved");
+        member.Sim!.Capacity = member.Sim.UsedBytes + Segment;
+
+        member.Log.SnapshotDue(2 * Segment);
+        member.AdvanceUntil(() => member.Log.LowSpace, "low space is reported");
+
+        Assert.InRange(member.Store.Snapshots.ReserveBytes, 2 * Segment, 3 * Segment);
+    }
+
+    [Fact]
     public void The_reserve_grows_ahead_of_the_state_or_reports_low_space()
     {
         var member = new TestMember(StorageLevel.Disk, simulated: true);
