@@ -75,16 +75,19 @@ internal static class DevCommand
             var activity = parsed.GetValue(demo) ? Demo.For(cluster, sets) : null;
             if (parsed.GetValue(fresh))
                 cluster.DeleteData();
-            cluster.CreateKeys();
-            return Run(new DevSession(cluster, activity, showsLogs: parsed.GetValue(logs) || Console.IsOutputRedirected));
+            return Run(cluster, new DevSession(cluster, activity, showsLogs: parsed.GetValue(logs) || Console.IsOutputRedirected));
         });
         return command;
     }
 
-    private static int Run(DevSession session)
+    private static int Run(LocalCluster cluster, DevSession session)
     {
+        bool reusesData = Directory.Exists(cluster.DataOf(0)); // creating the keys also creates the directories
+        cluster.CreateKeys();
         using var interrupt = new Interrupt();
         int code = session.RunAsync(interrupt.Token).GetAwaiter().GetResult();
+        if (reusesData && code == Program.UsageError)
+            DevLog.Line(-1, "if the error is about the data of an earlier run, add --fresh to delete it, or choose another --data directory");
         return code == 0 ? interrupt.ServerExitCode : code;
     }
 

@@ -23,9 +23,6 @@ internal sealed class DevSession(LocalCluster cluster, Demo? demo, bool showsLog
             .Select(static _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)),
     ];
 
-    /// <summary>Whether a member has refused its data because another kind of cluster has written it.</summary>
-    private bool _hasForeignData;
-
     public async Task<int> RunAsync(CancellationToken cancelled)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
@@ -47,8 +44,6 @@ internal sealed class DevSession(LocalCluster cluster, Demo? demo, bool showsLog
         await stopMembers.CancelAsync();
         int[] codes = await members;
         DevLog.Line(-1, "all members stopped");
-        if (_hasForeignData)
-            DevLog.Line(-1, "the data of an earlier run is in the way: add --fresh to delete it, or choose another --data directory");
         if (clients.IsFaulted)
             await clients;
         return codes.Max();
@@ -139,8 +134,6 @@ internal sealed class DevSession(LocalCluster cluster, Demo? demo, bool showsLog
                 DevLog.Line(index, line);
             if (line.Contains("ready: id=", StringComparison.Ordinal))
                 _ready[index].TrySetResult();
-            if (line.StartsWith("quorate: this data directory belongs to", StringComparison.Ordinal))
-                _hasForeignData = true;
         }
     }
 }
