@@ -13,7 +13,11 @@ import { isBroken } from './wires.js';
 /** Shows the details and the actions of something in the picture. @param {{shown: Shown, opened: Opened, close: () => void}} props */
 export function Menu({ shown, opened: { target, opener }, close }) {
   const menu = useRef(/** @type {HTMLDivElement | null} */ (null));
-  const leave = () => { opener.focus({ preventScroll: true }); close(); };
+  /** @param {HTMLElement | null | undefined} next */
+  const leaveFor = next => { next?.focus({ preventScroll: true }); close(); };
+  const leave = () => leaveFor(opener);
+  /** An action can remove a message from the picture, which then keeps the focus itself. @type {Act} */
+  const act = action => { leaveFor('message' in target ? menu.current?.parentElement : opener); shown.act?.(action); };
   useLayoutEffect(() => {
     const element = /** @type {HTMLDivElement} */ (menu.current);
     placeBeside(element, opener);
@@ -24,7 +28,7 @@ export function Menu({ shown, opened: { target, opener }, close }) {
     for (const type of ['pointerdown', 'focusin']) addEventListener(type, closeIfOutside, { signal: listening.signal });
     return () => listening.abort();
   }, []);
-  const { title, details, actions } = contentOf(shown, target, action => { leave(); shown.act?.(action); });
+  const { title, details, actions } = contentOf(shown, target, act);
   const reason = isExported ? 'menu.exported' : protocolOf(shown.header)?.isInteractive ? 'menu.later' : 'menu.recorded';
   return h('div', {
     class: 'menu', ref: menu, role: 'dialog', 'aria-label': title, tabIndex: -1,

@@ -26,7 +26,7 @@ export function Picture({ shown }) {
     },
   });
   return h('section', { class: 'card picture', 'aria-label': t('cluster') },
-    h('div', { class: 'canvas', ref: canvas },
+    h('div', { class: 'canvas', ref: canvas, tabIndex: -1 },
       area.w > 0 && h(Drawing, { shown, area, targetOf }),
       opened && h(Menu, { key: JSON.stringify(opened.target), shown, opened, close: () => setOpened(null) })),
     shown.panels.visible.includes('controls') && h('small', { class: 'hint' }, t(shown.act ? 'picture.hint' : 'picture.hint.details')));

@@ -66,6 +66,19 @@ public sealed class PictureTests(LessonServer server) : IClassFixture<LessonServ
     }
 
     [NeedsFact(Needs.Chromium)]
+    public async Task The_focus_stays_in_the_picture_when_an_action_removes_a_message()
+    {
+        await using var tab = await ConsoleTab.OpenAsync(server.Address + "#lesson=14");
+        await tab.ContinueAsync(1);
+        await tab.ActAsync("n2", "Crash n2");
+        await Expect(tab.Page.Locator("h1")).ToHaveTextAsync("Your own run");
+        await tab.Button("n1 → n3 AppendEntries 2: x").PressAsync("Enter");
+        await tab.Menu().GetByText("Deliver").PressAsync("Enter");
+        await Expect(tab.Page).ToHaveURLAsync(new Regex(@"deliver_\d+$"));
+        await Expect(tab.Page.Locator(".canvas")).ToBeFocusedAsync();
+    }
+
+    [NeedsFact(Needs.Chromium)]
     public async Task A_lesson_that_only_plays_shows_details_and_explains_why()
     {
         await using var tab = await ConsoleTab.OpenAsync(server.Address + "#lesson=11");
