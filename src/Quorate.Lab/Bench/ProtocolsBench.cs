@@ -299,5 +299,7 @@ internal static class ProtocolsBench
     {
         if (!Console.IsErrorRedirected)
             Console.Error.Write("\r" + text.PadRight(60) + (text.Length == 0 ? "\r" : ""));
+        else if (text.Length > 0)
+            Console.Error.WriteLine(text);
     }
 }
