@@ -55,8 +55,8 @@ public class LaggingMemberTests
         for (uint change = 1; change <= 4; change++)
         {
             var next = new ConfiguredMember(new ReplicaId(4), 1000 + change, true, "m4:1", Key: cluster.KeyIssuer.New());
-            foreach (var host in hosts.Take(2))
-                host.Approve(next, default, static (failure, why) => Assert.True(failure is null, why));
+            foreach (var member in cluster.Members.Take(2))
+                member.Member.Approve(next, default, static (failure, why) => Assert.True(failure is null, why));
             cluster.Network.Until(() => hosts.TrueForAll(h => ((PbftCore)h.Core).State.Electorate.Number == change));
         }
         Assert.All(hosts, static host => Assert.Equal([0U, 1, 2, 3, 4], host.Describe().Later.Select(static e => e.Number)));

@@ -132,6 +132,22 @@ public class MembershipTests
         );
     }
 
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(4, false)]
+    public void A_pbft_member_approves_an_addition_only_if_its_windows_fit(int windows, bool fits)
+    {
+        var cluster = new PbftCluster(segmentBytes: 2 * windows * MemberNode.EntryBytes);
+        var fifth = new ConfiguredMember(new ReplicaId(5), 1000, true, "m5:1", Key: cluster.KeyIssuer.New());
+        (ChangeFailure? Failure, string Text)? answer = null;
+
+        cluster[1].Member.Approve(fifth, default, (failure, text) => answer = (failure, text));
+        cluster.Network.Until(() => answer is not null);
+
+        Assert.Equal(fits ? null : ChangeFailure.Refused, answer!.Value.Failure);
+        Assert.Equal(!fits, answer.Value.Text.Contains("with 5 members it must be at least", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Windows_shrink_only_when_all_members_support_it()
     {

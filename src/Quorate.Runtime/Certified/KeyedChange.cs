@@ -1,3 +1,4 @@
+using Quorate.Runtime.Membership;
 using Quorate.Runtime.Signatures;
 
 namespace Quorate.Runtime.Certified;
@@ -29,4 +30,8 @@ internal readonly record struct KeyedChange(ConfiguredMember? With, ReplicaId Wi
                 return $"the directory, key or address belongs to member {m.Id.Value}";
         return KeyedGroup.RefusalOf(present.With(with).Members.Length);
     }
+
+    /// <summary>Returns why a member with this capacity could not restart after an addition, or <see langword="null"/>.</summary>
+    public string? ValidateGrowth(ClusterConfiguration present, WindowCapacity capacity) =>
+        With is not null && present.Find(With.Id) is null ? capacity.Validate(present.Members.Length + 1) : null;
 }

@@ -15,9 +15,11 @@ namespace Quorate.Runtime.Tests.Support;
 internal sealed class PbftCluster
 {
     private readonly SimKeyIssuer _keyIssuer = new(1);
+    private readonly int _segmentBytes;
 
-    public PbftCluster(GroupRules? rules = null, int members = 4)
+    public PbftCluster(GroupRules? rules = null, int members = 4, int segmentBytes = 8 * 1024 * 1024)
     {
+        _segmentBytes = segmentBytes;
         var disks = new List<SimDisk>();
         var named = new List<ConfiguredMember>();
         for (byte id = 1; id <= members; id++)
@@ -26,7 +28,7 @@ internal sealed class PbftCluster
             named.Add(
                 new ConfiguredMember(
                     new ReplicaId(id),
-                    MemberStore.Prepare(disks[^1], PbftMember.Options(id), new SimSeed(id)),
+                    MemberStore.Prepare(disks[^1], StorageOf(id), new SimSeed(id)),
                     true,
                     $"m{id}:1",
                     Key: _keyIssuer.New()
@@ -45,6 +47,16 @@ internal sealed class PbftCluster
     public PbftMember this[int id] => Members[id - 1];
 
     internal SimKeyIssuer KeyIssuer => _keyIssuer;
+
+    internal StorageOptions StorageOf(byte id) =>
+        new()
+        {
+            DataDirectory = "/data",
+            Self = new ReplicaId(id),
+            SegmentBytes = _segmentBytes,
+            MaxEntryBytes = MemberNode.EntryBytes,
+            Prepared = true,
+        };
 
     public DirectCaller Connect()
     {
@@ -89,7 +101,7 @@ internal sealed class PbftMember : ITurnHandler, IEventLog, IFrontendFactory, IS
                 Group = cluster.Group,
                 Signatures = this,
                 Links = this,
-                Storage = Options(named.Id.Value),
+                Storage = cluster.StorageOf(named.Id.Value),
                 Protocol = GroupProtocol.Find(
                     "pbft",
                     new AgreementOptions
@@ -112,16 +124,6 @@ internal sealed class PbftMember : ITurnHandler, IEventLog, IFrontendFactory, IS
 
     public NetworkEndpoint Endpoint { get; }
     public Member Member { get; }
-
-    internal static StorageOptions Options(byte id) =>
-        new()
-        {
-            DataDirectory = "/data",
-            Self = new ReplicaId(id),
-            SegmentBytes = 8 * 1024 * 1024,
-            MaxEntryBytes = MemberNode.EntryBytes,
-            Prepared = true,
-        };
 
     /// <summary>Queues the arrival of a client's bytes for this member's next turn.</summary>
     internal void Arrive(Action arrival) => _arrivals.Enqueue(arrival);
