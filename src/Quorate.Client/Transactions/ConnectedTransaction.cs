@@ -283,8 +283,8 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         CancellationToken cancellationToken
     )
     {
-        if (row.Value is not null || row.ReadVersion != 0)
-            return; // it was added again, or is known to be stored
+        if (row.ReadVersion != 0)
+            return; // it is known to be stored
         foreach (byte[] older in await items.FindOlderIfMissingAsync(rows, range, key, cancellationToken).ConfigureAwait(false))
             lock (_gate)
                 RowOf(rows, older).Remove(rows);

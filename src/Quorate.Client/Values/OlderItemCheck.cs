@@ -41,9 +41,9 @@ internal static class OlderItemCheck
         }
         if (stored.Exists(item => items.HasChangedShape(item)))
             view.Client.Log.Mistakes.Warn(
-                $"Some items of {view} were stored with other properties than {typeof(T)} has now. Items are compared by their bytes, so "
-                    + "ContainsAsync does not find them, and AddAsync adds them a second time. To convert them, list the items, and "
-                    + "call RemoveAsync and then AddAsync for each."
+                $"Some items of {view} were stored with other properties than {typeof(T)} has in this process. Items are compared by "
+                    + "their bytes, so ContainsAsync does not find them, and AddAsync adds them a second time. To convert them, list "
+                    + "the items with the newest version of the type, and call Remove and then Add for each in a transaction."
             );
 
         byte[] ItemOf(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value) => key[range.First.Length..].ToArray();

@@ -56,6 +56,27 @@ public sealed class OlderItemTests(MemberFixture member) : IClassFixture<MemberF
     }
 
     [Fact]
+    public async Task A_transaction_that_removes_and_adds_an_older_item_converts_it()
+    {
+        await using var logged = new LoggedClient(member.Address);
+        await logged.Client.GetSet<Host>("converted").AddAsync(new("a"));
+        var set = logged.Client.GetSet<ZonedHost>("converted");
+        var item = await set.ReadAllAsync().SingleAsync();
+
+        await logged.Client.TransactAsync(
+            (transaction, _) =>
+            {
+                transaction.Remove(set, item);
+                transaction.Add(set, item);
+                return Task.CompletedTask;
+            }
+        );
+
+        Assert.True(await set.ContainsAsync(item));
+        Assert.Equal(1, await set.CountAsync());
+    }
+
+    [Fact]
     public async Task An_item_that_is_only_escaped_differently_after_reading_has_the_same_shape()
     {
         await using var logged = new LoggedClient(member.Address);
