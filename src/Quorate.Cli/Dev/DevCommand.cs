@@ -87,7 +87,10 @@ internal static class DevCommand
         using var interrupt = new Interrupt();
         int code = session.RunAsync(interrupt.Token).GetAwaiter().GetResult();
         if (reusesData && code == Program.UsageError)
-            DevLog.Line(-1, "if the error is about the data of an earlier run, add --fresh to delete it, or choose another --data directory");
+            DevLog.Line(
+                -1,
+                "if the error is about the data of an earlier run, add --fresh to delete it, or choose another --data directory"
+            );
         return code == 0 ? interrupt.ServerExitCode : code;
     }
 
