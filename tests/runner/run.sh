@@ -20,7 +20,8 @@ execute() {
     fi
     if [[ $dll == .build/windows/* ]]; then
         has_wine || { echo "[SKIP] needs Wine on x64 (Debian packages wine and wine64)"; return 77; }
-        settings+=("RunConfiguration.DotNetHostPath=$PWD/tests/wine/testhost")
+        # One process of Wine serves every wait and socket call. More classes at once would only queue there, and miss their deadlines.
+        settings+=("RunConfiguration.DotNetHostPath=$PWD/tests/wine/testhost" xUnit.MaxParallelThreads=2)
         seconds=1200
     fi
     [[ -z $NATIVE_COMMAND || ! $native_threads =~ \ $job=([0-9]+) ]] || settings+=("xUnit.MaxParallelThreads=${BASH_REMATCH[1]}")

@@ -44,6 +44,7 @@ public class MachineHostingTests
     }
 
     [Fact]
+    [Trait("Platform", "NotWine")] // its many clusters saturate Wine's server process for minutes, which stalls the other tests
     public async Task The_fault_search_finds_a_command_that_is_retried_after_an_unknown_outcome()
     {
         var failure = await Assert.ThrowsAsync<QuorateFaultException>(() => QuorateInMemory.RunWithFaultsAsync(c => DepositAsync(c, 1)));
