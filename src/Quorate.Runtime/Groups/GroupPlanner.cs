@@ -307,13 +307,13 @@ internal sealed class GroupPlanner(
                 w.Int32(stuck.Number);
                 w.Int64(group.Version);
             },
-            PlanNextPartition
+            SkipPause
         );
         return true;
     }
 
-    /// <summary>Skips the pause before the next check, which would add up to a minute over the partitions of a large group.</summary>
-    private void PlanNextPartition(AnswerCode code) => _skipsPause = code is AnswerCode.Done or AnswerCode.No;
+    /// <summary>Skips the pause before the next check, which would add up to minutes over many groups or partitions.</summary>
+    private void SkipPause(AnswerCode code) => _skipsPause = code is AnswerCode.Done or AnswerCode.No;
 
     /// <summary>
     /// Reports the end of a volatile replica on behalf of a member that was removed and is not running, since its data is gone.
@@ -383,7 +383,10 @@ internal sealed class GroupPlanner(
             );
         if (plan.Length == 0 && trouble == group.Trouble)
             return false;
-        client.Enqueue(GroupOperation.Offer, w =>
+        client.Enqueue(GroupOperation.Offer, WriteOffer, plan.Length > 0 ? SkipPause : null);
+        return true;
+
+        void WriteOffer(ByteWriter w)
         {
             w.Text(group.Name);
             w.Int64(group.Version);
@@ -394,8 +397,7 @@ internal sealed class GroupPlanner(
                 w.Text(trouble);
             else
                 w.Int32(member.Groups!.AboveUnlisted);
-        });
-        return true;
+        }
     }
 
     /// <summary>
@@ -437,7 +439,7 @@ internal sealed class GroupPlanner(
                 w.Sized(plan.Partitions[0].Encode());
                 w.Int32(member.Groups!.AboveUnlisted);
             },
-            PlanNextPartition
+            SkipPause
         );
         return true;
     }
@@ -515,11 +517,15 @@ internal sealed class GroupPlanner(
 
     private bool Forget(GroupRow group)
     {
-        client.Enqueue(GroupOperation.Forget, w =>
-        {
-            w.Text(group.Name);
-            w.Int64(group.Version);
-        });
+        client.Enqueue(
+            GroupOperation.Forget,
+            w =>
+            {
+                w.Text(group.Name);
+                w.Int64(group.Version);
+            },
+            SkipPause
+        );
         return true;
     }
 

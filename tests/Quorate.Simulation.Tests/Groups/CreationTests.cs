@@ -24,6 +24,31 @@ public class CreationTests
         Assert.Equal(1, cluster.Group!.Partitions[0].Number);
     }
 
+    /// <summary>One group per check of the planner would take ten seconds, each time.</summary>
+    [Fact]
+    public void Many_groups_are_created_and_freed_without_a_pause_between_them()
+    {
+        string[] names = [.. Enumerable.Range(0, 40).Select(static i => $"shop{i}")];
+        var cluster = new GroupCluster(1);
+        cluster.Start();
+        int Count(GroupState state) => cluster.Members[0].Member.Groups!.Catalog.Groups.Count(g => g.State == state);
+
+        Array.ForEach(names, name => cluster.Operator.Create(name, "raft", 1));
+        Assert.InRange(MicrosFromFirstToAll(() => Count(GroupState.Listed), "listed"), 0, 2_000_000);
+
+        Array.ForEach(names, cluster.Operator.Delete);
+        cluster.Until(() => Count(GroupState.Leaving) == names.Length, "all groups are deleted");
+        Assert.InRange(MicrosFromFirstToAll(() => names.Length - Count(GroupState.Leaving), "freed"), 0, 2_000_000);
+
+        long MicrosFromFirstToAll(Func<int> count, string what)
+        {
+            cluster.Until(() => count() > 0, "one group is " + what);
+            long first = cluster.Schedule.NowMicros;
+            cluster.Until(() => count() == names.Length, "all groups are " + what);
+            return cluster.Schedule.NowMicros - first;
+        }
+    }
+
     [Fact]
     public void A_slow_disk_does_not_restart_the_creation()
     {
