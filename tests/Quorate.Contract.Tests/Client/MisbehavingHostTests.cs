@@ -177,7 +177,7 @@ public sealed class MisbehavingHostTests
     /// <summary>Pings rarely, so that the runtime soon has nothing left to compile.</summary>
     private static TestApplication ConnectQuietly(ProcessCluster cluster) =>
         new(
-            new MisbehavingHost { RetiresCompilerThread = true },
+            new MisbehavingHost { HasCompilerThread = true },
             $"ConnectionStrings:quorate=localhost:{cluster[0].Port};sessionTimeout=2min"
         );
 

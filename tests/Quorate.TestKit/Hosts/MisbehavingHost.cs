@@ -24,10 +24,10 @@ public sealed partial class MisbehavingHost : IDisposable
     }
 
     /// <summary>
-    /// Gets whether the runtime's compiler thread exits when it is idle, as in production. Under <see cref="Misbehavior.NoDescriptors"/>,
-    /// nothing can restart it, and the runtime then aborts any program.
+    /// Gets whether the runtime recompiles methods on a thread of its own, as in production. The runtime aborts any program if that thread
+    /// cannot restart under <see cref="Misbehavior.NoDescriptors"/>, or cannot allocate under <see cref="Misbehavior.NoMemory"/>.
     /// </summary>
-    public bool RetiresCompilerThread { get; init; }
+    public bool HasCompilerThread { get; init; }
 
     /// <summary>Gets the variables for one process. They also give it two processors and a heap of 256 MiB.</summary>
     public IReadOnlyList<(string Name, string Value)> Environment =>
@@ -35,7 +35,7 @@ public sealed partial class MisbehavingHost : IDisposable
             ("DOTNET_STARTUP_HOOKS", typeof(StartupHook).Assembly.Location),
             ("DOTNET_GCHeapHardLimit", $"{HeapBytes:x}"),
             ("DOTNET_PROCESSOR_COUNT", "2"),
-            ("DOTNET_TC_BackgroundWorkerTimeoutMs", $"{(RetiresCompilerThread ? 4000 : int.MaxValue):x}"),
+            ("DOTNET_TieredCompilation", HasCompilerThread ? "1" : "0"),
             (StartupHook.PortVariable, $"{((IPEndPoint)_listener.LocalEndpoint).Port}"),
         ];
 
