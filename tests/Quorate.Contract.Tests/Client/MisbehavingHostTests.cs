@@ -176,10 +176,7 @@ public sealed class MisbehavingHostTests
 
     /// <summary>Pings rarely, so that the runtime soon has nothing left to compile.</summary>
     private static TestApplication ConnectQuietly(ProcessCluster cluster) =>
-        new(
-            new MisbehavingHost { HasCompilerThread = true },
-            $"ConnectionStrings:quorate=localhost:{cluster[0].Port};sessionTimeout=2min"
-        );
+        new(new MisbehavingHost { HasCompilerThread = true }, $"ConnectionStrings:quorate=localhost:{cluster[0].Port};sessionTimeout=2min");
 
     private static async Task BeginWorkAsync(TestApplication application, string name)
     {
