@@ -5,6 +5,9 @@ internal static class Soak
 {
     private const int NamesPerGroup = 10;
 
+    /// <summary>A long run fills the member with deleted groups, whose replicas count until their names are free after 40 s.</summary>
+    private static readonly TimeSpan s_waitForDeletedGroups = TimeSpan.FromMinutes(1);
+
     /// <param name="client">The client that outlasts everything.</param>
     /// <param name="connectionString">The connection string of the short-lived clients.</param>
     /// <param name="groups">The number of groups, gossip groups and clients. The default group gets ten times as many names.</param>
@@ -24,7 +27,8 @@ internal static class Soak
 
     private static async Task UseGroupAsync(QuorateClient client, string name)
     {
-        await client.Groups.CreateAsync(name, new QuorateGroupOptions { Partitions = 2 });
+        using var timeout = new CancellationTokenSource(s_waitForDeletedGroups);
+        await client.Groups.CreateAsync(name, new QuorateGroupOptions { Partitions = 2 }, timeout.Token);
         await UsePrimitivesAsync(client.GetGroup(name), name);
         await client.Groups.DeleteAsync(name);
     }

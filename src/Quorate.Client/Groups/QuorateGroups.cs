@@ -17,8 +17,8 @@ public abstract class QuorateGroups
 
     /// <summary>Creates a group, and waits until the group is ready.</summary>
     /// <remarks>
-    /// If a group with this name is being deleted, the call first waits until the name is free. That usually takes longer than the session
-    /// timeout, so pass a cancellation token.
+    /// If a group that is being deleted has this name, or holds capacity that the new group needs, the call first waits until that group's
+    /// name is free. That usually takes longer than the session timeout, so pass a cancellation token.
     /// </remarks>
     /// <param name="name">The name of the group.</param>
     /// <param name="options">The group's partitions, replicas, protocol and storage.</param>

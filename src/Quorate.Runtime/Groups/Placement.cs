@@ -111,12 +111,15 @@ internal sealed class Placement
             placement.SpreadLeaders();
             return new([.. placement._assignments.Select(placement.Configuration)], "");
         }
-        return new(
-            [],
-            $"{wanted.PartitionCount} partitions with {replicas} replicas do not fit: a member holds at most {capacity} "
-                + "replicas. Use fewer partitions, add members, or delete groups that nobody needs"
-        );
+        return new([], DescribeShortage($"{wanted.PartitionCount} partitions with {replicas} replicas", capacity, others));
     }
+
+    private static string DescribeShortage(string wanted, int capacity, List<GroupRow> others) =>
+        others.Exists(static g => g is { State: GroupState.Leaving, Partitions.Count: > 0 })
+            ? $"{wanted} do not fit yet: a member holds at most {capacity} replicas, "
+                + "and those of a deleted group count until its name is free"
+            : $"{wanted} do not fit: a member holds at most {capacity} replicas. "
+                + "Use fewer partitions, add members, or delete groups that nobody needs";
 
     /// <summary>
     /// Returns the preferred leader. Consecutive partition numbers rotate through the voters. A departing replica is excluded immediately,

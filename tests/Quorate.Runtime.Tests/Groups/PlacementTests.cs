@@ -121,6 +121,17 @@ public class PlacementTests
         Assert.Equal("", Missing(Wanted("FULL", 64, 2), 2, _ => true, full)); // the group's own earlier offer is replaced
     }
 
+    [Fact]
+    public void A_placement_that_waits_for_a_deleted_group_does_not_advise_deleting_more()
+    {
+        var deleted = Begun(Wanted("full", 60, 2), Enumerable.Repeat(Cluster(2), 60)) with { State = GroupState.Leaving };
+        Assert.Equal(
+            "5 partitions with 2 replicas do not fit yet: a member holds at most 64 replicas, and those of a deleted group count until "
+                + "its name is free",
+            Missing(Wanted("a", 5, 2), 2, _ => true, deleted)
+        );
+    }
+
     /// <summary>Members 3 and 4 have capacity for one replica each. Using three hosts for the first partition would fill both.</summary>
     [Fact]
     public void Members_that_are_nearly_full_leave_no_choice_of_hosts()
