@@ -5,6 +5,7 @@ internal sealed class Commands(QuorateClient client, CancellationToken stopping)
 {
     private readonly List<object> _kept = [];
     private readonly MachineCommands _machine = new(client);
+    private Action? _cancelRegistration;
 
     /// <summary>Gets or sets the function that asks an embedded member for its status.</summary>
     public Func<Task>? ReadStatus { get; set; }
@@ -35,6 +36,8 @@ internal sealed class Commands(QuorateClient client, CancellationToken stopping)
             ["lock-and-block", var name] => LockAsync(name, blocks: true),
             ["lead", var name] => Keep(LeadAsync(name)),
             ["follow", var map] => Keep(FollowAsync(map)),
+            ["register", var map] => Keep(RegisterAsync(map)),
+            ["cancel"] => CancelRegistration(),
             ["work", var queue] => Keep(WorkAsync(queue)),
             ["machine", "load", var queries] => Keep(_machine.LoadAsync(readsLocally: queries == "local")),
             ["machine", .. var rest] => _machine.RunAsync(rest),
@@ -84,6 +87,26 @@ internal sealed class Commands(QuorateClient client, CancellationToken stopping)
         var (following, last) = (new Announcement("following " + map), new Announcement("saw the last key of " + map));
         await foreach (var entries in client.GetMap<string, byte[]>(map).FollowAsync(stopping))
             (entries.ContainsKey("last") ? last : following).Print();
+    }
+
+    private async Task RegisterAsync(string map)
+    {
+        using var canceled = new CancellationTokenSource();
+        _cancelRegistration = canceled.Cancel;
+        try
+        {
+            _kept.Add(await client.GetMap<string, byte[]>(map).RegisterAsync("registered", [1], canceled.Token));
+        }
+        catch (OperationCanceledException)
+        {
+            Print("canceled the registration");
+        }
+    }
+
+    private Task CancelRegistration()
+    {
+        _cancelRegistration!();
+        return Task.CompletedTask;
     }
 
     private Task WorkAsync(string queue) =>

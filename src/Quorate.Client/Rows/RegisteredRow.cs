@@ -18,7 +18,22 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
 
     private volatile bool _isDisposed;
 
-    public Task<IAsyncDisposable> RegisterAsync(CancellationToken cancellationToken) =>
+    public async Task RegisterAsync(CancellationToken cancellationToken)
+    {
+        using (cancellationToken.UnsafeRegister(static row => ((RegisteredRow)row!).TakeBack(), this))
+            await CreateInTimeAsync(cancellationToken).ConfigureAwait(false);
+        if (_isDisposed)
+            throw new OperationCanceledException(cancellationToken);
+    }
+
+    /// <summary>Removes an entry that the caller has not received yet, because it may be waiting for a blocked thread pool.</summary>
+    private void TakeBack()
+    {
+        if (_created.Task.IsCompletedSuccessfully)
+            _ = DisposeAsync().AsTask();
+    }
+
+    private Task<IAsyncDisposable> CreateInTimeAsync(CancellationToken cancellationToken) =>
         Deadline.RunAsync(
             rows.Timeout,
             CreateAsync,

@@ -83,6 +83,25 @@ public sealed class MisbehavingHostTests
         await application.WaitForAsync("following a");
     }
 
+    [Fact]
+    public async Task Canceling_removes_a_registration_whose_caller_waits_for_the_thread_pool()
+    {
+        await using var cluster = await StartAsync();
+        using var application = Connect(cluster);
+        await using var other = cluster.Connect();
+        var map = other.GetMap<string, byte[]>("a");
+        await application.RunAsync("set a first");
+        await application.MisbehaveAsync(Misbehavior.BlockedPool);
+        await application.RunAsync("register a");
+        await Wait.UntilAsync(() => map.ContainsKeyAsync("registered"));
+
+        await application.RunAsync("cancel");
+
+        await Wait.UntilAsync(async () => !await map.ContainsKeyAsync("registered"));
+        await application.MisbehaveAsync(Misbehavior.None);
+        await application.WaitForAsync("canceled the registration");
+    }
+
     [Fact, Trait("Tier", "Full")]
     public async Task An_application_whose_thread_pool_was_idle_recovers()
     {
@@ -165,8 +184,10 @@ public sealed class MisbehavingHostTests
     private static Task<ProcessCluster> StartAsync() =>
         ProcessCluster.StartAsync(1, new ClusterOptions { ElectionTimeoutMs = 300, Settings = ["maxSessionTimeout=2min"] });
 
-    /// <summary>Uses a host name, because resolving it needs a thread.</summary>
-    /// <summary>Selects the garbage collector without regions, because the default one can crash on a full heap (hosts.md §3).</summary>
+    /// <summary>
+    /// Uses a host name, because resolving it needs a thread. Selects the garbage collector without regions, because the default one can
+    /// crash on a full heap (hosts.md §3).
+    /// </summary>
     private static TestApplication Connect(ProcessCluster cluster) =>
         new(
             new MisbehavingHost(),
