@@ -43,12 +43,12 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
         long number = await Number.ConfigureAwait(false);
         var own = new InstanceRecord(jobs.ToDictionary(static job => job.Name, static job => job.Schedule.Text)) { Owners = _owners };
         var instances = store.Instances.WithTimeout(JobStore.CallTimeout);
-        var registration = await instances.RegisterAsync(number, JobJson.Write(own), stopping).ConfigureAwait(false);
-        await using var registered = registration.ConfigureAwait(false);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stalled, stopping);
-        using var withdrawal = stalled.Register(() => _ = registration.DisposeAsync().AsTask());
         try
         {
+            var registration = await instances.RegisterAsync(number, JobJson.Write(own), either.Token).ConfigureAwait(false);
+            await using var registered = registration.ConfigureAwait(false);
+            using var withdrawal = stalled.Register(() => _ = registration.DisposeAsync().AsTask());
             await FollowAsync(instances, number, either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stalled.IsCancellationRequested)

@@ -35,7 +35,7 @@ internal sealed class JobProblems(ILogger<QuorateJobs> logger) : IHealthCheck
 
     /// <summary>Repeats a step until the host stops. A failure is a problem until the source calls <see cref="Recovered"/>.</summary>
     public Task RepeatAsync(object source, string what, Func<CancellationToken, Task> step, CancellationToken stopping) =>
-        RetryLoop.RunAsync(token => BeginIfMemoryAllows(step, token), failure => Failed(source, what, failure), stopping);
+        RetryLoop.RunAsync(token => BeginInPool(step, token), failure => Failed(source, what, failure), stopping);
 
     public void Recovered(object source) => Set(source, "", null);
 
@@ -57,6 +57,15 @@ internal sealed class JobProblems(ILogger<QuorateJobs> logger) : IHealthCheck
                 ? HealthCheckResult.Degraded(string.Join(' ', texts.Order(StringComparer.Ordinal).Take(MaxDescribed)))
                 : HealthCheckResult.Healthy()
         );
+
+    /// <summary>
+    /// A step that a stall cancels can end on the thread of <see cref="ThreadPoolWatch"/>. Its successor must wait for the pool, or it would
+    /// take back what the instance has just given up.
+    /// </summary>
+    private static Task BeginInPool(Func<CancellationToken, Task> step, CancellationToken stopping) =>
+        Thread.CurrentThread.IsThreadPoolThread
+            ? BeginIfMemoryAllows(step, stopping)
+            : Task.Run(() => BeginIfMemoryAllows(step, stopping), stopping);
 
     /// <summary>Fails before the step, because the runtime ends the process if an async method has no memory to record its failure.</summary>
     private static Task BeginIfMemoryAllows(Func<CancellationToken, Task> step, CancellationToken stopping)

@@ -11,7 +11,8 @@ public sealed class MisbehavingHostTests : JobHost
         using var blocked = new TestApplication($"ConnectionStrings:quorate={Address}", "job=@yearly");
         await WaitForAsync(static _ => true);
         await Wait.UntilAsync(async () => await Client.GetLock("jobs:Tick").GetHolderAsync() is not null);
-        await blocked.MisbehaveAsync(Misbehavior.BlockedPool);
+        // With slow exceptions, the instance's withdrawal completes while its loop is still ending.
+        await blocked.MisbehaveAsync(Misbehavior.BlockedPool | Misbehavior.SlowExceptions);
 
         await Jobs.TriggerAsync("Tick");
         await Client.GetCounter("jobs:starts").AddAsync(-2); // the next instance counts as the older release
@@ -19,7 +20,8 @@ public sealed class MisbehavingHostTests : JobHost
 
         await Wait.UntilAsync(() => Runs.Length == 1);
         Assert.Equal((1, 0), (Runs[0].Attempt, blocked.Count(Ran)));
-        await WaitForAsync(static job => job.Schedule == "@never");
+        await blocked.Process.WaitForOutputAsync("The thread pool is blocked");
+        Assert.Equal(1, (await WaitForAsync(static job => job.Schedule == "@never")).Instances);
         await blocked.MisbehaveAsync(Misbehavior.None);
         await WaitForAsync(static job => job is { Schedule: "@yearly", Instances: 2 });
         await Wait.UntilAsync(async () => await Jobs.TriggerAsync("Tick") && blocked.Count(Ran) > 0);

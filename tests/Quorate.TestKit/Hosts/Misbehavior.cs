@@ -32,4 +32,7 @@ public enum Misbehavior
 
     /// <summary>Every descriptor that is free at this moment is taken. Those that are closed later stay free until the next command.</summary>
     LeakedDescriptors = 256,
+
+    /// <summary>Throwing an exception takes 50 ms, as under a debugger.</summary>
+    SlowExceptions = 512,
 }

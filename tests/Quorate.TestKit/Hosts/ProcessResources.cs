@@ -38,6 +38,8 @@ internal sealed partial class ProcessResources
             _ = setrlimit(FileLimitResource, LimitFor(next & ~added));
             Monitor.PulseAll(_changed);
         }
+        if ((added & Misbehavior.SlowExceptions) != 0)
+            SlowDownExceptions();
         if ((added & Misbehavior.BlockedPool) != 0)
             BlockPool();
         if (Has(Misbehavior.LowMemory | Misbehavior.NoMemory))
@@ -69,6 +71,9 @@ internal sealed partial class ProcessResources
                 Monitor.Wait(_changed);
         }
     }
+
+    private void SlowDownExceptions() =>
+        AppDomain.CurrentDomain.FirstChanceException += (_, _) => Thread.Sleep(Has(Misbehavior.SlowExceptions) ? 50 : 0);
 
     private void BlockPool()
     {
