@@ -94,6 +94,7 @@ internal sealed partial class ServedFaults
             EndFor(member, power: Random.Chance(0.5), 50_000 + Random.Below(300_000));
             Count(FaultKind.OlderCopy);
             ReplaceDisk(member, copy);
+            member.OlderDirectory = directory;
             MarkAsDamaged(member, Harm.Disk);
         }
         else

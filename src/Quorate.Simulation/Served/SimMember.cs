@@ -114,8 +114,11 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 
     public override int Marked => _member?.Status.Marked ?? 0;
 
-    /// <summary>A member on an older copy of its directory has no loss mark, but it never starts its protocol.</summary>
-    public override bool IsUnmarked => base.IsUnmarked && _member!.Directories.Own.MayBegin;
+    /// <summary>The id of the directory that a fault last replaced with an older copy, if any.</summary>
+    public ulong? OlderDirectory { get; set; }
+
+    /// <summary>An older copy has no loss mark, and can start its protocol before a peer recognizes it.</summary>
+    public override bool IsUnmarked => base.IsUnmarked && _member!.Directories.Own.MayBegin && Directory != OlderDirectory;
     public override bool SnapshotUnderWay => _member?.Host is { SnapshotUnderWay: true };
     public override long AppliedIndex => _member?.Host is null ? 0 : _member.Sessions.AppliedIndex;
     public ulong LedTerm { get; set; }
