@@ -26,10 +26,13 @@ internal sealed class GroupChurn
 
     public string Status => $"; {_created} groups created, {_deleted} deleted, {_operator.Open} commands pending; ";
 
-    /// <summary>
-    /// Forces a deletion when the cluster asks for it (partitions.md §4.8). Only a partition with fewer than three replicas can lose its
-    /// majority to one lost disk, so the same report about any other group remains a failure.
-    /// </summary>
+    /// <summary>Determines whether a member reports that a lost disk has stopped a partition until an operator acts.</summary>
+    public static bool HasLostQuorum(SimMember member, int partition) =>
+        member.Member.Groups!.Catalog.Groups.Any(group =>
+            group.Partitions.Any(p => p.Number == partition && IsFragile(p) && member.Member.Health.Survey.Of(group, p).HasLostQuorum)
+        );
+
+    /// <summary>Forces a deletion when the cluster asks for it (partitions.md §4.8).</summary>
     public void ForceStuckDeletions(ICatalog catalog)
     {
         if (_operator.Open > 0)
@@ -38,12 +41,15 @@ internal sealed class GroupChurn
         {
             if (
                 group is { State: GroupState.Leaving, IsForced: false }
-                && group.Partitions.Any(static p => p.Present.Members.Length < 3)
+                && group.Partitions.Any(IsFragile)
                 && group.Trouble.Contains("lost their data", StringComparison.Ordinal)
             )
                 _operator.ForceDelete(group.Name);
         }
     }
+
+    /// <summary>Determines whether one lost disk can take a partition's majority. The same loss in any other partition is a failure.</summary>
+    private static bool IsFragile(GroupPartition partition) => partition.Present.Members.Length < 3;
 
     private void Pause() => _world.Schedule.After(_random.Between(300_000, 1_500_000), Act);
 

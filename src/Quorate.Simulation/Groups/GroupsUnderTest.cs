@@ -160,6 +160,8 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
                     ulong store = partition.Sessions.Directory - member.Member.Groups.FindAssignment(partition.Number)!.Incarnation;
                     if (store != member.Directory)
                         continue; // a lost partition may take long to restart
+                    if (GroupChurn.HasLostQuorum(member, partition.Number))
+                        continue;
                     if (!partition.Sessions.Serving)
                         return false;
                     if (
