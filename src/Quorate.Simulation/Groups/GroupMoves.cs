@@ -39,7 +39,7 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
             world.Schedule.After(LookMicros, Look);
     }
 
-    /// <summary>Whether no move is in progress or planned.</summary>
+    /// <summary>Whether no move is in progress or planned. A deleted group keeps its unfinished move until its name is free.</summary>
     public bool AreOver =>
         !AreMany
         || (
@@ -49,9 +49,8 @@ internal sealed class GroupMoves(ServedWorld world, IReadOnlyList<SimMember> mem
                 && (!g.Balances || catalog.Groups.Any(WaitsAfterLoss))
                 && (
                     WaitsAfterLoss(g)
-                    || g.Partitions.All(p =>
-                        p.IsMoving ? WaitsForWhoIsDown(p) : p.Present.Members.Length <= Replicas || g.State != GroupState.Listed
-                    )
+                    || g.State != GroupState.Listed
+                    || g.Partitions.All(p => p.IsMoving ? WaitsForWhoIsDown(p) : p.Present.Members.Length <= Replicas)
                 )
             )
         );
