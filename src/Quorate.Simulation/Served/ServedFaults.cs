@@ -193,9 +193,15 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
             g.State != GroupState.Listed
             || g.IsVolatile
             || g.Partitions.All(p =>
-                p.Present.Find(new ReplicaId((byte)member.Number)) is null || groups.Find(p.Number) is { Status.Role: not Role.Learner }
+                p.Present.Find(new ReplicaId((byte)member.Number)) is null
+                    ? !LacksReplica(g, p)
+                    : groups.Find(p.Number) is { Status.Role: not Role.Learner }
             )
         );
+
+    /// <summary>A partition that formed while the cluster had two voters cannot lose a disk until it has its third replica.</summary>
+    private static bool LacksReplica(GroupRow group, GroupPartition partition) =>
+        group.Replicas == 0 && partition.Present.Members.Length < 3;
 
     protected override SimDisk NewDisk() => world.Plan.NewDisk(world.NextSeed());
 

@@ -17,9 +17,11 @@ public class GroupSimulationTests(ITestOutputHelper output)
     public void The_same_seed_produces_the_same_run() =>
         Assert.Equal(SimRun.Run(2, s_options), SimRun.Run(2, s_options with { Line = _ => { } }));
 
-    /// <summary>Seeds with rare endings: a partition of two replicas has lost one, and a group is deleted during a move.</summary>
-    [Theory, InlineData(275), InlineData(428), Trait("Tier", "Full")]
-    public void Every_group_can_be_deleted(ulong seed) => SeededRun.AssertPasses(seed, s_options with { Protocol = "raft" });
+    /// <summary>
+    /// Seeds that once failed: a partition of two replicas loses one, a group is deleted during a move, and groups form with two voters.
+    /// </summary>
+    [Theory, InlineData(275), InlineData(428), InlineData(460), Trait("Tier", "Full")]
+    public void Earlier_failures_stay_fixed(ulong seed) => SeededRun.AssertPasses(seed, s_options with { Protocol = "raft" });
 
     [Theory, InlineData("raft", 2), FullData("zab", 1)]
     public void All_invariants_hold_in_the_partition_of_a_group(string protocol, int seeds)
