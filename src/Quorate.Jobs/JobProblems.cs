@@ -59,8 +59,8 @@ internal sealed class JobProblems(ILogger<QuorateJobs> logger) : IHealthCheck
         );
 
     /// <summary>
-    /// A step that a stall cancels can end on the thread of <see cref="ThreadPoolWatch"/>. Its successor must wait for the pool, or it would
-    /// take back what the instance has just given up.
+    /// A step that a stall cancels can end on the thread of <see cref="ThreadPoolWatch"/>. Its successor must wait for the pool, or it
+    /// would take back what the instance has just given up.
     /// </summary>
     private static Task BeginInPool(Func<CancellationToken, Task> step, CancellationToken stopping) =>
         Thread.CurrentThread.IsThreadPoolThread

@@ -48,7 +48,7 @@ internal sealed class GroupChurn
         }
     }
 
-    /// <summary>Determines whether one lost disk can take a partition's majority. The same loss in any other partition is a failure.</summary>
+    /// <summary>Determines whether one lost disk can take a partition's majority. In any other partition, that is a failure.</summary>
     private static bool IsFragile(GroupPartition partition) => partition.Present.Members.Length < 3;
 
     private void Pause() => _world.Schedule.After(_random.Between(300_000, 1_500_000), Act);
