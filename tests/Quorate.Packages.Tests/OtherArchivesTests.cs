@@ -24,6 +24,7 @@ public sealed class OtherArchivesTests : IDisposable
             $"WINEPREFIX={_directory.PathOf("wine")}",
             "WINEDEBUG=-all",
             "WINEDLLOVERRIDES=mshtml=;winemenubuilder.exe=",
+            Path.Join(Checkout.Root, "tests/wine/fixed-addresses"),
             "wine",
             program,
         ];
