@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Quorate.Interop.Tests.Kills;
 
@@ -60,6 +61,8 @@ public sealed class PartitionRecoveryTests
         long before = Put(all, "bolts");
         foreach (var lost in holders[2..])
             lost.Kill();
+        // A leader that is still in office would take the vote from the first empty member. The two copies are a quorum for that change.
+        all.WaitUntil(() => holders[..2].All(KnowsNoLeader));
         foreach (var lost in holders[2..])
             Directory.Delete(lost.Data, recursive: true);
         foreach (var lost in holders[2..])
@@ -94,6 +97,9 @@ public sealed class PartitionRecoveryTests
                 .Select(id => all[id - 1]),
         ];
     }
+
+    private static bool KnowsNoLeader(ClusterMember member) =>
+        Regex.IsMatch(Get(member, "/metrics"), """^quorate_partition_leader{.*group="orders".*} 0$""", RegexOptions.Multiline);
 
     /// <summary>The log of a recovered partition continues at position 2^30, which is 1073741824.</summary>
     private static bool HasThreeVotersAfterRecovery(string line) =>
