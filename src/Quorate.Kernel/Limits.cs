@@ -138,6 +138,12 @@ internal static class Limits
     /// <summary>Maximum request and response bytes per turn of the event loop. Other connections wait for a later turn.</summary>
     public const int TurnBytes = 4 * 1024 * 1024;
 
+    /// <summary>Units of work, of about a nanosecond each, after which a turn of the event loop begins no further step (turns.md §2).</summary>
+    public const long TurnWork = 8_000_000;
+
+    /// <summary>Maximum units of work in one step of a turn, such as preparing or applying the largest request (turns.md §3).</summary>
+    public const long StepWork = 56_000_000;
+
     /// <summary>Maximum number of voters in a group.</summary>
     public const int MaxVoters = 9;
 

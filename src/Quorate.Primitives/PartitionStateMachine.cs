@@ -37,6 +37,11 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
 
     public RowStore Store { get; } = space;
 
+    public TurnMeter Meter
+    {
+        set => tree.Meter = Store.Meter = value;
+    }
+
     public void Prepare(in PrepareContext context, ReadOnlySpan<byte> request, ByteWriter transaction)
     {
         if (PrimitiveRequest.Is(request))

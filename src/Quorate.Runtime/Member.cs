@@ -44,6 +44,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         Network = network;
         Seed = source;
         Notes = eventLog;
+        Meter = new(options.TurnWork);
         _kind = kind;
         ReadOnly = options.ReadOnlyAfterMicros is { } delay ? new Frontends.ReadOnlyMode(this, delay) : null;
     }
@@ -53,6 +54,10 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         : this(options, disk, network, source, eventLog, new SessionMember(frontends)) { }
 
     public MemberOptions Options => _options;
+
+    /// <summary>Gets the meter that all partitions and clients share.</summary>
+    public TurnMeter Meter { get; }
+
     public IDisk Disk { get; }
     public INetwork Network { get; }
     public IRandomSource Seed { get; }
@@ -258,10 +263,12 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         )
             Mesh.AfterGap();
         _now = now;
+        Meter.BeginTurn();
         Mesh.BeginTurn(now);
         _options.Instance?.BeginTurn(now);
         if (!_closing)
             _kind.BeginReading(now);
+        Meter.EndStep(); // the queries that follow are not part of a flight record
     }
 
     /// <summary>Runs one turn after the input has been read. Returns the next deadline in monotonic microseconds.</summary>
@@ -297,6 +304,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             ReadOnly?.Poll(now);
         }
         _kind.PollClients(now);
+        Meter.EndStep();
         Mesh.Poll(now); // last, so that snapshot chunks follow the turn's urgent frames
         return _wakeAsked = NextWake;
     }
@@ -412,6 +420,9 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
                 CheckInvariants = _options.CheckInvariants,
                 Links = _options.Links,
             }
-            : new ReplicaHost(core, codec, Network, frames, Store, _kind.State, Notes) { CheckInvariants = _options.CheckInvariants };
+            : new ReplicaHost(core, codec, Network, frames, Store, _kind.State, Notes, Meter)
+            {
+                CheckInvariants = _options.CheckInvariants,
+            };
     }
 }

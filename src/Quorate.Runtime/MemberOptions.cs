@@ -109,6 +109,9 @@ internal sealed class MemberOptions
     /// <summary>Gets the groups to create if they are missing.</summary>
     public IReadOnlyList<Groups.ConfiguredGroup> Groups { get; init; } = [];
 
+    /// <summary>Gets the budget of the <see cref="TurnMeter"/>.</summary>
+    public long TurnWork { get; init; } = Limits.TurnWork;
+
     /// <summary>Gets a value indicating whether invariants are checked after every step, as in simulation and debug builds.</summary>
     public bool CheckInvariants { get; init; }
 

@@ -177,6 +177,7 @@ public sealed class CostTests
         public long Tokens { get; private set; }
         public Instant NowIs { get; set; }
         public ReplicaId Self => new(1);
+        public TurnMeter Meter { get; } = new();
         public bool Serving => true;
         public bool Leading => true;
         public bool Alone => true;

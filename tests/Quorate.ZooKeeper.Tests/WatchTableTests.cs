@@ -61,7 +61,7 @@ public sealed class WatchTableTests
     public void The_table_behaves_like_a_naive_one(ulong seed)
     {
         var prng = new Prng(seed);
-        var table = new WatchTable();
+        var table = new WatchTable(new TurnMeter());
         var naive = new Naive();
         string[] paths =
         [

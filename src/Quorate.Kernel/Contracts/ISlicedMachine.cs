@@ -6,6 +6,9 @@ namespace Quorate.Kernel;
 /// </summary>
 internal interface ISlicedMachine
 {
+    /// <summary>Sets the meter on which the machine counts its work.</summary>
+    TurnMeter Meter { set; }
+
     /// <summary>Prepares the end of a session for about <paramref name="max"/> items. Returns true after the last slice.</summary>
     bool PrepareSessionEnd(long sequence, long session, int max);
 

@@ -52,6 +52,8 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     /// <summary>Gets the callback that receives the primitive's id and the version of each change that is dropped.</summary>
     public Action<ulong, long>? OnDropped { get; init; }
 
+    public TurnMeter Meter { get; set; } = new();
+
     /// <summary>Gets the size of all changes that were ever added.</summary>
     public long AddedBytes { get; private set; }
 
@@ -114,6 +116,7 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
         var w = Newest.Bytes;
         AddedBytes += length;
         UsedBytes += length;
+        Meter.Spend(Work.Lookup + length);
         long position = End;
         w.Int32(length);
         w.Int32(1 + change.Name.Length);
@@ -281,7 +284,11 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
         return range.Contains(key.Slice(4, BinaryPrimitives.ReadInt32LittleEndian(key)));
     }
 
-    public long After(long position) => Normalize(position + BinaryPrimitives.ReadInt32LittleEndian(EntryAt(position)));
+    public long After(long position)
+    {
+        Meter.Spend(Work.Visit);
+        return Normalize(position + BinaryPrimitives.ReadInt32LittleEndian(EntryAt(position)));
+    }
 
     /// <summary>Converts the end of a segment to the start of the next one, if there is one.</summary>
     private long Normalize(long position)

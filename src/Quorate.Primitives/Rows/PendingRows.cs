@@ -79,6 +79,7 @@ internal sealed class PendingRows(RowTable applied)
     /// <summary>Adds the numbers of the pending rows that a session owns.</summary>
     public void CollectOwned(long session, List<int> into)
     {
+        _rows.Meter.Spend((long)Kernel.Work.Visit * Count);
         for (int row = _oldest; row != 0; row = _sides[row].Newer)
             if (_rows[row].Owner == session)
                 into.Add(row);

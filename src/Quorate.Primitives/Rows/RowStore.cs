@@ -47,6 +47,12 @@ internal sealed partial class RowStore
         _queries = new RowQueries(_primitives, _view, _locks);
     }
 
+    public TurnMeter Meter
+    {
+        get => _rows.Meter;
+        set => _rows.Meter = _pending.Rows.Meter = History.Recent.Meter = value;
+    }
+
     public Fences Fences { get; }
 
     public ChangeHistory History { get; }

@@ -53,6 +53,8 @@ internal sealed class RowTable : IMeasuredState
         _expiring = new SortedRows<RowsByExpiry>(_rows, _bytes);
     }
 
+    public TurnMeter Meter { get; set; } = new();
+
     public PrimitiveSizes? Sizes { get; }
 
     /// <summary>Gets the rows of kept responses. They are not in the key order, so <see cref="Seek"/> passes over them.</summary>
@@ -273,6 +275,7 @@ internal sealed class RowTable : IMeasuredState
 
     public int Find(ReadOnlySpan<byte> key)
     {
+        Meter.Spend(Work.Lookup + key.Length);
         if (Count == 0)
             return 0;
         if (IsAnswer(key))
@@ -303,28 +306,36 @@ internal sealed class RowTable : IMeasuredState
         return count;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private T Charge<T>(int units, T cursor)
+    {
+        Meter.Spend(units);
+        return cursor;
+    }
+
     /// <summary>Returns the position of the first row at or after this key. Adding or removing a row invalidates positions.</summary>
-    public SortedRows<AllRows>.Cursor Seek(ReadOnlySpan<byte> key) => _order.Seek(0, key);
+    public SortedRows<AllRows>.Cursor Seek(ReadOnlySpan<byte> key) => Charge(Work.Change, _order.Seek(0, key));
 
     public int At(SortedRows<AllRows>.Cursor cursor) => _order.At(cursor);
 
-    public SortedRows<AllRows>.Cursor Next(SortedRows<AllRows>.Cursor cursor) => _order.Next(cursor);
+    public SortedRows<AllRows>.Cursor Next(SortedRows<AllRows>.Cursor cursor) => Charge(Work.Visit, _order.Next(cursor));
 
-    public SortedRows<AllRows>.Cursor Previous(SortedRows<AllRows>.Cursor cursor) => _order.Previous(cursor);
+    public SortedRows<AllRows>.Cursor Previous(SortedRows<AllRows>.Cursor cursor) => Charge(Work.Visit, _order.Previous(cursor));
 
     /// <summary>Returns the session's first row in key order, or 0 if it owns none.</summary>
     public int FirstOwned(long session)
     {
-        int row = _owned!.At(_owned.Seek(session, default));
+        int row = AtOwned(SeekOwned(session));
         return row != 0 && _rows[row].Owner == session ? row : 0;
     }
 
     /// <summary>Returns the position of a session's first row. Rows of other owners follow its last one.</summary>
-    public SortedRows<RowsByOwner>.Cursor SeekOwned(long session, ReadOnlySpan<byte> from = default) => _owned!.Seek(session, from);
+    public SortedRows<RowsByOwner>.Cursor SeekOwned(long session, ReadOnlySpan<byte> from = default) =>
+        Charge(Work.Change, _owned!.Seek(session, from));
 
     public int AtOwned(SortedRows<RowsByOwner>.Cursor cursor) => _owned!.At(cursor);
 
-    public SortedRows<RowsByOwner>.Cursor NextOwned(SortedRows<RowsByOwner>.Cursor cursor) => _owned!.Next(cursor);
+    public SortedRows<RowsByOwner>.Cursor NextOwned(SortedRows<RowsByOwner>.Cursor cursor) => Charge(Work.Visit, _owned!.Next(cursor));
 
     /// <summary>Returns the position of the first row at or after this expiry and key.</summary>
     public SortedRows<RowsByExpiry>.Cursor SeekExpiring(long ends, ReadOnlySpan<byte> key) => _expiring!.Seek(ends, key);
@@ -334,7 +345,8 @@ internal sealed class RowTable : IMeasuredState
 
     public int AtExpiring(SortedRows<RowsByExpiry>.Cursor cursor) => _expiring!.At(cursor);
 
-    public SortedRows<RowsByExpiry>.Cursor NextExpiring(SortedRows<RowsByExpiry>.Cursor cursor) => _expiring!.Next(cursor);
+    public SortedRows<RowsByExpiry>.Cursor NextExpiring(SortedRows<RowsByExpiry>.Cursor cursor) =>
+        Charge(Work.Visit, _expiring!.Next(cursor));
 
     /// <summary>Creates the order by bucket, and maintains it from now on.</summary>
     public void OrderBuckets()
@@ -349,12 +361,14 @@ internal sealed class RowTable : IMeasuredState
 
     public int AtBucket(SortedRows<RowsByBucket>.Cursor cursor) => _buckets!.At(cursor);
 
-    public SortedRows<RowsByBucket>.Cursor NextInBuckets(SortedRows<RowsByBucket>.Cursor cursor) => _buckets!.Next(cursor);
+    public SortedRows<RowsByBucket>.Cursor NextInBuckets(SortedRows<RowsByBucket>.Cursor cursor) =>
+        Charge(Work.Visit, _buckets!.Next(cursor));
 
     /// <summary>Adds a row. The caller sets its versions, flags and expiry.</summary>
     /// <param name="isOrdered">Whether the row enters the key order now. It must in a table that has sizes or shrinks.</param>
     public int Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner, bool isOrdered = true)
     {
+        Meter.Spend(Work.Change + key.Length + value.Length);
         int row = _free;
         if (row != 0)
             _free = _rows[row].Next;
@@ -398,6 +412,7 @@ internal sealed class RowTable : IMeasuredState
     {
         ref var r = ref _rows[row];
         var key = Key(row);
+        Meter.Spend(Work.Change + key.Length);
         if (RowKeys.IsLock(key))
             Locks--;
         if (RowKeys.IsDue(key))
@@ -424,6 +439,7 @@ internal sealed class RowTable : IMeasuredState
     public void SetValue(int row, ReadOnlySpan<byte> value)
     {
         ref var r = ref _rows[row];
+        Meter.Spend(Work.Lookup + value.Length);
         Sizes?.OnReplacing(row, value);
         Changes++;
         Bytes += value.Length - r.ValueLength;

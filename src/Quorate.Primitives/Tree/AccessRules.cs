@@ -29,7 +29,8 @@ internal static class AccessRules
         IdentitySource source,
         TreeOptions options,
         int maxBytes,
-        ByteWriter into
+        ByteWriter into,
+        TurnMeter meter
     )
     {
         var list = new AclReader(requested);
@@ -42,6 +43,7 @@ internal static class AccessRules
         {
             if (into.Length - start > maxBytes)
                 return false;
+            meter.Spend(Work.Lookup + (long)Work.Visit * i);
             if (IsRepeated(requested, i, list))
                 continue;
             if (list.Scheme.SequenceEqual("auth"u8))
@@ -65,7 +67,7 @@ internal static class AccessRules
     }
 
     /// <summary>Returns whether an entry grants any of these permissions to any of these identities.</summary>
-    public static bool Allows(ReadOnlySpan<byte> list, int perms, ReadOnlySpan<byte> identities, IdentitySource source)
+    public static bool Allows(ReadOnlySpan<byte> list, int perms, ReadOnlySpan<byte> identities, IdentitySource source, TurnMeter meter)
     {
         var ids = Identities.Read(identities);
         while (ids.Next())
@@ -75,6 +77,7 @@ internal static class AccessRules
             if (ids.Scheme.SequenceEqual("super"u8))
                 return true;
             var entries = new AclReader(list);
+            meter.Spend((long)Work.Visit * entries.Count);
             while (entries.Next())
                 if ((entries.Perms & perms) != 0 && entries.Scheme.SequenceEqual(ids.Scheme) && Matches(ids.Scheme, ids.Id, entries.Id))
                     return true;

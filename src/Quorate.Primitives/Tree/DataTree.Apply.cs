@@ -224,6 +224,7 @@ internal sealed partial class DataTree
     /// <summary>Orders a session's nodes for deletion: by creation, then by path.</summary>
     private int CompareAge(int x, int y)
     {
+        Meter.Spend(Work.Visit);
         int age = _rows[x].Czxid.CompareTo(_rows[y].Czxid);
         if (age != 0 || x == y)
             return age;

@@ -214,7 +214,7 @@ internal sealed partial class DataTree
     private bool Normalize(ReadOnlySpan<byte> requested, in Requester requester)
     {
         _acl.Clear();
-        return AccessRules.Normalize(requested, requester.Identities, requester.Source, _options, requester.MaxBytes, _acl);
+        return AccessRules.Normalize(requested, requester.Identities, requester.Source, _options, requester.MaxBytes, _acl, Meter);
     }
 
     /// <summary>
@@ -391,6 +391,7 @@ internal sealed partial class DataTree
             return false;
         if (path.IsEmpty)
             path = "/"u8;
+        Meter.Spend(Work.Lookup + path.Length);
         if (_pending.TryGet(hash, path, out facts))
             return facts.Exists;
         int node = Find(hash, path);
@@ -431,6 +432,7 @@ internal sealed partial class DataTree
     /// <summary>Records a pending deletion, and decrements the parent's child count.</summary>
     private void PrepareRemoval(ReadOnlySpan<byte> path, ulong hash, in PendingNodeState node)
     {
+        Meter.Spend(Work.Change);
         _pending.Change(hash, path, node, default);
         var parentPath = TreePaths.Parent(path);
         if (parentPath.IsEmpty)

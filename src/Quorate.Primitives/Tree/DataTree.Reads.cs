@@ -71,7 +71,7 @@ internal sealed partial class DataTree
     public bool Allows(int access, int perms, ReadOnlySpan<byte> identities, IdentitySource source) =>
         (_access.WorldPerms(access) & perms) != 0
         || _options.SkipAcl
-        || AccessRules.Allows(_access.BytesOf(access), perms, identities, source);
+        || AccessRules.Allows(_access.BytesOf(access), perms, identities, source, Meter);
 
     private IdentitySource MemberIdentitySource => _options.IsByzantine ? IdentitySource.ByzantineMember : IdentitySource.Trusted;
 
@@ -79,7 +79,11 @@ internal sealed partial class DataTree
 
     public int FirstChild(int node) => _rows[node].Side == 0 ? 0 : _sides[_rows[node].Side].FirstChild;
 
-    public int NextSibling(int node) => _rows[node].Next;
+    public int NextSibling(int node)
+    {
+        Meter.Spend(Work.Visit);
+        return _rows[node].Next;
+    }
 
     /// <summary>Returns the last component of the node's path.</summary>
     public ReadOnlySpan<byte> Name(int node) => _slabs.Span(_rows[node].Name, _rows[node].NameLength);
@@ -119,10 +123,15 @@ internal sealed partial class DataTree
     /// <summary>Returns the session's first ephemeral node, or 0 for none.</summary>
     public int FirstEphemeral(long session) => _owned.First(NodeOwner.OfSession(session));
 
-    public int NextEphemeral(int node) => _owned.Next(node);
+    public int NextEphemeral(int node)
+    {
+        Meter.Spend(Work.Visit);
+        return _owned.Next(node);
+    }
 
     private int Find(ulong hash, ReadOnlySpan<byte> path)
     {
+        Meter.Spend(Work.Lookup + path.Length);
         for (int probe = 0; _index.Find(hash, ref probe) is not 0 and var node; )
             if (IsAt(node, path))
                 return node;
@@ -137,6 +146,7 @@ internal sealed partial class DataTree
         while (node != Root)
         {
             ref var row = ref _rows[node];
+            Meter.Spend(Work.Visit);
             int start = path.Length - row.NameLength;
             if (start < 1 || path[start - 1] != '/' || !path[start..].SequenceEqual(_slabs.Span(row.Name, row.NameLength)))
                 return false;
@@ -163,6 +173,7 @@ internal sealed partial class DataTree
         {
             var name = Name(node);
             name.CopyTo(path[(end - name.Length)..]);
+            Meter.Spend(Work.Visit + name.Length);
             end -= name.Length + 1;
             path[end] = (byte)'/';
         }
@@ -181,6 +192,7 @@ internal sealed partial class DataTree
     /// <summary>Returns the next node of a subtree in preorder, or 0 after the last, so a subtree can be walked in slices.</summary>
     public int NextInSubtree(int node, int top)
     {
+        Meter.Spend(Work.Visit);
         int child = FirstChild(node);
         if (child != 0)
             return child;

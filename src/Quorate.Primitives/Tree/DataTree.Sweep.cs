@@ -18,6 +18,7 @@ internal sealed partial class DataTree
     {
         for (; node != 0 && requests.Count < end; node = _owned.Next(node))
         {
+            Meter.Spend(Work.Lookup);
             ref var side = ref _sides[_rows[node].Side];
             long? ttl = side.Children > 0 ? null : _options.TimeToLiveOf(side.Owner, side.Cversion);
             if (ttl is null || (ttl > 0 && !hasExpired(side.Mzxid, side.Mtime, ttl.Value)))

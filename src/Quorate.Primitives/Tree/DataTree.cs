@@ -42,6 +42,8 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         InsertInitialNodes();
     }
 
+    public TurnMeter Meter { get; set; } = new();
+
     /// <summary>Gets the locally configured settings. A group switches to them once all of its members have them.</summary>
     public byte[] Settings => _configured.Encode();
 
@@ -128,6 +130,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     )
     {
         var name = TreePaths.Name(path);
+        Meter.Spend(Work.Change + data.Length);
         int node = TakeRow();
         ref var row = ref _rows[node];
         row.PathHash = TreePaths.ChildHash(_rows[parent].PathHash, name);
@@ -159,6 +162,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     {
         ref var row = ref _rows[node];
         _digest -= DataFingerprint(node) + StatFingerprint(node);
+        Meter.Spend(Work.Change + row.StoredLength);
         _pathAndDataBytes -= pathLength + row.StoredLength;
         _nameAndDataBytes -= row.NameLength + row.StoredLength;
         _nodes--;
@@ -189,6 +193,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     {
         ref var row = ref _rows[node];
         _digest -= DataFingerprint(node);
+        Meter.Spend(Work.Lookup + row.StoredLength + data.Length);
         _pathAndDataBytes += data.Length - row.StoredLength;
         _nameAndDataBytes += data.Length - row.StoredLength;
         row.Data = _slabs.Replace(row.Data, row.StoredLength, data);

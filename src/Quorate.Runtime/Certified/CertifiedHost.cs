@@ -50,7 +50,7 @@ internal sealed partial class CertifiedHost : ReplicaHost, IEntryTarget
         ISignatures signatures,
         KeyedGroup group
     )
-        : base(core, codec, network, mesh, store, sessions, eventLog)
+        : base(core, codec, network, mesh, store, sessions, eventLog, sessions.Meter)
     {
         _core = core;
         _sessions = sessions;

@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Frontends;
 /// The resources that all clients of a member share across frontends: memory for unread output, the work budget of a turn, connection
 /// counts per address, and the log of disconnects. Its owner polls it once per turn.
 /// </summary>
-internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
+internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog, TurnMeter meter)
 {
     private readonly Dictionary<string, int> _byAddress = [];
     private readonly Queue<(IAdmittedClient Client, long Deadline)> _fresh = new();
@@ -20,6 +20,7 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
     public long Rejected { get; private set; }
 
     internal ServingLimits Limits { get; } = limits;
+    internal TurnMeter Meter => meter;
     internal DisconnectLog Disconnects { get; } = new(eventLog);
     internal OutputBacklog Backlog { get; } = new(limits);
     internal TurnBudget Turns { get; } = new(limits);

@@ -298,6 +298,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     private protected void Spend(int bytes)
     {
         _turnBytes += bytes;
+        _shares.Meter.Spend(Work.Lookup + bytes);
         _shares.Backlog.Wrote(bytes);
         _shares.Turns.Spend(bytes + TurnBudget.RequestBytes);
     }

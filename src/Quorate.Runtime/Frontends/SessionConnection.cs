@@ -119,6 +119,8 @@ internal interface ISessions
 {
     ReplicaId Self { get; }
 
+    TurnMeter Meter { get; }
+
     /// <summary>
     /// Gets a value indicating whether the member may serve clients (sessions.md §6.2). While it is false, no handshake starts and all
     /// connections are closed.

@@ -392,6 +392,7 @@ internal sealed partial class GroupHost
             HeartbeatMicros = HeartbeatMicros,
             TotalWindowBytes = options.Windows.TotalBytes,
             EntryLimit = _member.EntryLimit,
+            Meter = _member.Meter,
         };
         ulong directory = store.DirectoryOf(assignment.Partition);
         var sessions = new SessionHost(options.Self, directory, store.Identity.Run, settings, machine, frames, _io.Seed, notes)
@@ -409,7 +410,7 @@ internal sealed partial class GroupHost
         sessions.SetFrontend(frontend);
         bool isHeld = !_member.Directories.Own.MayBegin; // an older copy would vote twice
         Mutants.Swap(Mutant.PartitionsBeginUnasked, ref isHeld, false);
-        var host = new ReplicaHost(protocol.MakeCore(), protocol.MakeCodec(), _io.Network, frames, store, sessions, notes)
+        var host = new ReplicaHost(protocol.MakeCore(), protocol.MakeCodec(), _io.Network, frames, store, sessions, notes, _member.Meter)
         {
             CheckInvariants = options.CheckInvariants,
             Held = isHeld,

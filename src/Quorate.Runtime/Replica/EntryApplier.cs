@@ -16,7 +16,7 @@ internal interface IApplyObserver
 /// Applies decided entries to the state, in order and within a budget per turn. Entries that are no longer in memory are read in the
 /// background, so that a turn never waits for the disk (DESIGN §4).
 /// </summary>
-internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplicaState state, ReplicaHistory history)
+internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplicaState state, ReplicaHistory history, TurnMeter meter)
 {
     /// <summary>The entries that one turn applies at most, so that a long catch-up does not hold up heartbeats.</summary>
     public const int TurnEntries = 5_000;
@@ -84,6 +84,7 @@ internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplica
                 history.Add(entry.Term, entry.Kind, LogHistory.ContentOf(entry));
             (Target ?? _state).Apply(entry);
             AppliedBytes += entry.Payload.Length;
+            meter.Spend(Work.Request + entry.Payload.Length);
             if (_state.IsBusy)
             {
                 _unfinished = (entry.Index, entry.Term, entry.Kind, entry.Checksum);

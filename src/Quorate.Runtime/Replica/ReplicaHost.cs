@@ -41,7 +41,8 @@ internal class ReplicaHost
         PeerFrames mesh,
         MemberStore store,
         IReplicaState state,
-        IEventLog eventLog
+        IEventLog eventLog,
+        TurnMeter meter
     )
     {
         _codec = codec;
@@ -55,7 +56,7 @@ internal class ReplicaHost
         _sender = new PeerSender(_driver, codec, mesh, _log);
         _held = new HeldSends(Send);
         History = new ReplicaHistory(core, _log.Map, eventLog);
-        _applier = new EntryApplier(_driver, _log, state, History);
+        _applier = new EntryApplier(_driver, _log, state, History, meter);
         _compactor = new LogCompactor(_driver, store, _log, mesh.Partition, state, History, eventLog);
         _outgoing = new OutgoingSnapshots(_driver, _sender, codec, mesh, store, _log, state, eventLog);
         _incoming = new IncomingSnapshots(_driver, codec, _chunks, store, mesh.Partition, state);

@@ -111,6 +111,7 @@ internal sealed class LeaderExpiry(
         {
             if (!proposals.Fits(budget))
                 return;
+            context.Meter.Spend(Work.Visit);
             long margin = s.TouchedAt >= aloneSince ? 0 : ExpiryMargin.NeededBy(s, extra, context.AllRenewedAt);
             long remaining = holdBack.TimeoutOf(s) + margin - (context.ExpiryMicros - s.TouchedAt);
             untilFirstExpiry = Math.Min(untilFirstExpiry, remaining);

@@ -187,6 +187,7 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         var session = _table.Find(id);
         Invariant.That(session is not null, "EndedSessionExists", $"session 0x{id:x} at {index}");
         _table.Remove(session!);
+        context.Meter.Spend(Work.Connection);
         SessionEnded?.Invoke(id);
         clients.OnSessionEnded(id, reason, closer);
 #if MUTANTS

@@ -29,6 +29,7 @@ internal sealed class SessionContext(
     public IStateMachine Machine => machine;
     public PeerFrames Mesh => mesh;
     public IEventLog Log => eventLog;
+    public TurnMeter Meter { get; } = options.Meter ?? new();
     public SessionTable Table { get; } = new();
     public IdleSessions Idle => field ??= new(this);
     public ISweepingMachine? Sweeping { get; } = machine as ISweepingMachine;
@@ -114,6 +115,7 @@ internal sealed class SessionContext(
     /// <summary>Restarts the timeout of every session, because this member could not receive their keep-alives until now.</summary>
     public void RenewAll()
     {
+        Meter.Spend((long)Work.Visit * Table.Sessions.Count);
         AllRenewedAt = ExpiryMicros;
         foreach (var s in Table.Sessions)
         {

@@ -46,6 +46,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     )
     {
         _context = new SessionContext(self, new StreamPosition(directory, run, 0), options, machine, mesh, eventLog);
+        (machine as ISlicedMachine)?.Meter = _context.Meter;
         _prepare = SessionPrepare.For(_context, options.EndSlice);
         _window = new RequestWindow(_context);
         _clients = new SessionClients(_context, _window, source);
@@ -81,6 +82,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     public SessionTable Table => _context.Table;
     public SessionInspector Inspector { get; }
+    public TurnMeter Meter => _context.Meter;
     public IStateMachine Machine => _context.Machine;
     public long AppliedIndex => _context.AppliedIndex;
     public ulong AppliedTerm => _entries.AppliedTerm;

@@ -91,6 +91,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             MaxEntryBytes = Options.Sessions.MaxEntryBytes - Options.Protocol.ProofBytes,
             TotalWindowBytes = Options.Windows.TotalBytes,
             EntryLimit = member.EntryLimit,
+            Meter = member.Meter,
             CheckInvariants = Options.Sessions.CheckInvariants || Options.CheckInvariants,
         };
         var sessions = new SessionHost(

@@ -18,6 +18,9 @@ internal sealed record SessionOptions
         init;
     } = Limits.StreamWindowBytes;
 
+    /// <summary>Gets the member's meter, or <see langword="null"/> for a replica that runs outside turns.</summary>
+    public TurnMeter? Meter { get; init; }
+
     public long ServeWithoutLeaderMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
     public long MaxApplyLagMicros { get; init; } = Limits.MaxApplyLagMicros;
     public long MaxDiskLagMicros { get; init; } = Limits.MaxDiskLagMicros;

@@ -40,6 +40,7 @@ internal sealed class SessionProposals(SessionContext context)
         bool counts = Command.TakesZxid((CommandKind)_command.Written[0]);
         Pending.Add(new Proposal(ProposalIds.Command, ProposalKind.Command, _chunks.Copy(_command.Written), Counts: counts));
         _turnBytesLeft -= size;
+        context.Meter.Spend(Work.Request + 2L * size); // it is also checksummed, logged and sent
         return size;
     }
 

@@ -42,6 +42,7 @@ internal sealed class SilenceVoting(
             // from different periods of silence could add up to a quorum.
             long held = s.Attached.Member == context.Self.Value ? 0 : context.Status.MayBeHeldBack;
             Mutants.Swap(Mutant.PbftSilentInTurn, ref held, 0);
+            context.Meter.Spend(Work.Lookup);
             long margin = ExpiryMargin.NeededBy(s, extra, context.AllRenewedAt);
             bool silent = context.ExpiryMicros - s.TouchedAt > holdBack.TimeoutOf(s) + margin + held;
             bool voted = _votedAt.TryGetValue(s.Id, out long at);

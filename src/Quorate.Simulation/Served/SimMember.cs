@@ -89,6 +89,9 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     /// <summary>Gets or sets its <see cref="MemberOptions.ReadOnlyAfterMicros"/>, from its next start on.</summary>
     public long? ReadOnlyAfterMicros { get; set; }
 
+    /// <summary>Gets its <see cref="MemberOptions.TurnWork"/>.</summary>
+    public long TurnWork { get; init; } = Limits.TurnWork;
+
     public SimNetwork Network { get; }
 
     /// <summary>Gets the instance that has chosen the member's id, or <see langword="null"/> if the id is the machine's number.</summary>
@@ -375,6 +378,7 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
             ClientAddress = ClientAddress,
             ClusterName = "world",
             CheckInvariants = true,
+            TurnWork = TurnWork,
             Memory = Memory,
             Storage = Storage,
             Agreement = Agreement,

@@ -283,6 +283,7 @@ internal sealed class ConnectionFollows
             int skips = SkipsPerStep;
             follow.Next = recent.Find(follow.Range, follow.Next, ref skips);
             _client.Shares.Turns.Spend((SkipsPerStep - skips) * SkipBytes);
+            _client.Shares.Meter.Spend((SkipsPerStep - skips) * Work.Visit);
             if (skips == 0)
                 continue;
             if (follow.Next == recent.End)

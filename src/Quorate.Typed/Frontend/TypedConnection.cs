@@ -129,6 +129,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
             Reject(ClosingReasons.NotQuorate, ": it sent " + ClientAddress.DescribeBytes(bytes));
         if (broken || frame.IsEmpty || (_stage == Stage.Open && !MayContinue()))
             return false;
+        _shares.Meter.Spend(Work.Request + frame.Length);
         bool isFirst = _stage == Stage.Fresh;
         bool isHandshake = (ClientFrame)frame[0] is ClientFrame.Hello or ClientFrame.Login;
         if (isHandshake != isFirst || !Dispatch(frame, out bool waits))

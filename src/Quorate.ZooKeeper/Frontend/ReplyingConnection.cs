@@ -218,6 +218,7 @@ internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connectio
             long left = max;
             bool whole = answer.WriteSlice(Frontend.Tree, _connection.Output, ref left);
             _turnBytes += (int)(max - left);
+            _shares.Meter.Spend(max - left);
             if (answer.IsTooLong)
             {
                 Disconnect(Severity.Warning, ClosingReasons.ResponseTooLarge);

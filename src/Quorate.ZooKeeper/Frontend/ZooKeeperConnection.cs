@@ -229,6 +229,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         }
         if (bytes.Length - 4 < length || !MayContinue())
             return 0;
+        _shares.Meter.Spend(Work.Request + length);
         if (!Dispatch(bytes.Slice(4, length)))
             return 0;
         _turnRequests++;

@@ -48,8 +48,8 @@ internal sealed class ZooKeeperFrontend : IFrontend
         Pages = new ChildWindows(tree);
         Digests = new Digests(tree);
         Kerberos = options.Authentication.Kerberos is { } kerberos ? new KerberosLogins(kerberos) : null;
-        Shares = new ClientResources(options, eventLog);
-        Watches = new WatchTable(Shares.Memory);
+        Shares = new ClientResources(options, eventLog, sessions.Meter);
+        Watches = new WatchTable(sessions.Meter, Shares.Memory);
         FourLetters = new FourLetterWords(this, sessions, metrics);
     }
 
@@ -135,6 +135,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
             else
                 client.SendEvent(_event.Written);
             Shares.Backlog.Wrote(_event.Length);
+            Shares.Meter.Spend(Work.Visit + _event.Length);
         }
         // An event cannot wait. Disconnecting changes the watch table, so it follows the loop.
         foreach (var client in _overrun)

@@ -23,7 +23,7 @@ internal enum WatchModes : byte
 /// in order of first registration.
 /// </summary>
 /// <param name="memory">What the watches are charged to; null for no limit.</param>
-internal sealed class WatchTable(ClientMemory? memory = null)
+internal sealed class WatchTable(TurnMeter meter, ClientMemory? memory = null)
 {
     private const int RowBytes = 32,
         PathBytes = 64;
@@ -232,6 +232,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
         for (int r = _paths[p].Head, next; r >= 0; r = next)
         {
             next = _rows[r].NextOfPath;
+            meter.Spend(Work.Visit);
             if ((_rows[r].Modes & fired) == 0)
                 continue;
             int owner = _rows[r].Owner;
@@ -254,6 +255,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
         SetModes(r, _rows[r].Modes & ~modes);
         if (_rows[r].Modes != WatchModes.None)
             return;
+        meter.Spend(Work.Lookup);
         memory?.AddWatches(-RowBytes);
         ref var row = ref _rows[r];
         for (int i = 0; i < _walks.Count; i++)
@@ -320,6 +322,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
 
     private int AddRow(int owner, int p)
     {
+        meter.Spend(Work.Lookup);
         memory?.AddWatches(RowBytes);
         int r = _freeRow;
         if (r >= 0)
@@ -365,13 +368,13 @@ internal sealed class WatchTable(ClientMemory? memory = null)
             return -1;
         if (_owners[owner].Count < _paths[p].Count)
         {
-            for (int r = _owners[owner].Head; r >= 0; r = _rows[r].NextOfOwner)
+            for (int r = _owners[owner].Head; r >= 0; r = _rows[r].NextOfOwner, meter.Spend(Work.Visit))
                 if (_rows[r].Path == p)
                     return r;
         }
         else
         {
-            for (int r = _paths[p].Head; r >= 0; r = _rows[r].NextOfPath)
+            for (int r = _paths[p].Head; r >= 0; r = _rows[r].NextOfPath, meter.Spend(Work.Visit))
                 if (_rows[r].Owner == owner)
                     return r;
         }
@@ -380,6 +383,7 @@ internal sealed class WatchTable(ClientMemory? memory = null)
 
     private int FindPath(ReadOnlySpan<byte> path, ulong hash)
     {
+        meter.Spend(Work.Lookup + path.Length);
         int p = FindIn(_buckets, path, hash);
         return p >= 0 || _older is null ? p : FindIn(_older, path, hash);
     }

@@ -3,6 +3,8 @@ namespace Quorate.Runtime.Tests.Support;
 /// <summary>A state machine that keeps all writes in order, so that a test sees a lost, duplicated or reordered write.</summary>
 internal sealed class ListMachine : IStateMachine, ISlicedMachine, IDirectMachine
 {
+    public TurnMeter Meter { get; set; } = new();
+
     private readonly HashSet<long> _pendingEnds = [];
 
     public List<string> Written { get; } = [];

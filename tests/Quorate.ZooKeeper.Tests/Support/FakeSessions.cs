@@ -48,6 +48,7 @@ internal sealed class FakeSessions(DataTree tree) : ISessions
     public List<long> Tokens => [.. _syncs.Select(s => s.Token)];
 
     public ReplicaId Self => new(1);
+    public TurnMeter Meter => tree.Meter;
     public bool Serving { get; set; } = true;
     public bool Leading => true;
     public bool Alone => true;
