@@ -135,9 +135,6 @@ internal static class Limits
     /// <summary>Maximum response bytes written to one connection per turn of the event loop.</summary>
     public const int TurnReplyBytes = 256 * 1024;
 
-    /// <summary>Maximum request and response bytes per turn of the event loop. Other connections wait for a later turn.</summary>
-    public const int TurnBytes = 4 * 1024 * 1024;
-
     /// <summary>Units of work, of about a nanosecond each, after which a turn of the event loop begins no further step (turns.md §2).</summary>
     public const long TurnWork = 8_000_000;
 

@@ -902,4 +902,10 @@ enum Mutant
     MessageReplyOfAnybody,
     MessageSaidTwice,
     MessageHeardTwice,
+
+    // Bounding a turn (turns.md)
+    PreparedOverLargeEnd,
+    ReplyPassesLateEvents,
+    WatchPassesLateEvents,
+    LaterChangePassesHeldReply,
 }

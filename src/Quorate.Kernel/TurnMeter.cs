@@ -73,6 +73,12 @@ internal sealed class TurnMeter(long budget = long.MaxValue)
     /// <summary>Gets the units of the current turn, or of the last one between turns.</summary>
     public long Spent => _total - _turnBegan;
 
+    /// <summary>Gets the number of the current turn.</summary>
+    public long Turn => _turn;
+
+    /// <summary>Gets the activity to which work is charged.</summary>
+    public TurnActivity Current => _current;
+
     public void Spend(long units) => _total += units;
 
     /// <summary>Renews the budget. If the last turn had none left for an activity, those that have used their share wait for it.</summary>
@@ -127,7 +133,18 @@ internal sealed class TurnMeter(long budget = long.MaxValue)
         return true;
     }
 
-    /// <summary>Charges the following work to an activity, for a step that encloses another one or cannot wait.</summary>
+    /// <summary>Charges a step of a known cost, which happens within another step. Returns false if it must wait.</summary>
+    public bool TrySpend(TurnActivity activity, long units)
+    {
+        var enclosing = _current;
+        if (!MayStep(activity))
+            return false;
+        Spend(units);
+        Resume(enclosing);
+        return true;
+    }
+
+    /// <summary>Charges the following work to an activity again, after a step that its own step enclosed.</summary>
     public void Resume(TurnActivity activity)
     {
         Settle();

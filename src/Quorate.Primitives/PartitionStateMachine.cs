@@ -52,11 +52,11 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
 
     public long RevokedBy(ReadOnlySpan<byte> transaction, long zxid) => Revocations.RevokedBy(transaction, zxid);
 
-    public void PrepareSessionEnd(long sequence, long session) => PrepareSessionEnd(sequence, session, int.MaxValue);
+    public void PrepareSessionEnd(long sequence, long session) => TryPrepareSessionEnd(sequence, session, long.MaxValue);
 
-    public bool PrepareSessionEnd(long sequence, long session, int max)
+    public bool TryPrepareSessionEnd(long sequence, long session, long maxWork)
     {
-        if (!tree.PrepareSessionEnd(sequence, session, max))
+        if (!tree.TryPrepareSessionEnd(sequence, session, maxWork))
             return false;
         Store.PrepareSessionEnd(sequence, session);
         return true;
@@ -97,6 +97,8 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
         return !_treeEnded;
     }
 
+    public bool ContinueRestore() => tree.ContinueRestore();
+
     public ulong Digest => unchecked(tree.Digest + Store.Digest);
 
     public long EncodedBytes => tree.EncodedBytes + Store.EncodedBytes + HistoryBytes;
@@ -135,7 +137,8 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
 
     public bool HasAgingData => tree.HasAgingData;
 
-    public void CollectSweep(ExpiryTest hasExpired, int max, List<byte[]> requests) => tree.CollectSweep(hasExpired, max, requests);
+    public bool CollectSweep(ExpiryTest hasExpired, int max, List<byte[]> requests, bool continues = false) =>
+        tree.CollectSweep(hasExpired, max, requests, continues);
 
     public bool HasDue(long clockMillis) => Store.HasDue(clockMillis);
 

@@ -42,7 +42,7 @@ public class SlicedSessionEndTests
         Assert.Equal(term, cluster.Leader.Member.Status.Term);
     }
 
-    /// <summary>A leader dies while it prepares the end of a session. The other members end the session exactly once.</summary>
+    /// <summary>A leader dies while it applies the end of a session. The other members end the session exactly once.</summary>
     [Fact]
     public void The_next_leader_ends_a_session_if_the_leader_dies_between_two_slices()
     {

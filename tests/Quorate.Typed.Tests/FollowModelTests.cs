@@ -34,7 +34,7 @@ public class FollowModelTests
     {
         var random = new Prng(seed);
         var limits = new ServingLimits { MaxAheadBytes = random.Chance(0.5) ? 400 : Limits.MaxAheadBytes };
-        var cluster = new TypedCluster(3, limits, recentBytes: 512 << (int)random.Below(6));
+        var cluster = new TypedCluster(3, limits, recentBytes: 512 << (int)random.Below(6), turnWork: 256L << (5 * (int)(seed % 3)));
         var history = new MapHistory(cluster[1]);
         var client = new CuttingClient(cluster, random.Next()) { CutProbability = 0.02 + (0.1 * random.Below(3)) };
         RecordingFollow[] follows = [new("", ""), new("k03", "k08"), new("k05", "k05\0")];

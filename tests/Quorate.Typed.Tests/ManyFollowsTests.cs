@@ -54,16 +54,19 @@ public class ManyFollowsTests
     [Fact]
     public void Changes_do_not_find_a_late_follow_until_it_has_caught_up()
     {
-        var (follows, found) = (new RowFollows(new ChangeHistory(RowStoreLimits.Default)), new List<FollowedRange>());
-        var late = follows.Add(null!, 1, WholeMap(), 0);
-        follows.Resume(late);
-        follows.Suspend(late);
-        follows.Find(Change(1, 0), found);
+        var history = new PrimitiveHistory(1, 0);
+        var (late, other) = (new RowFollow(null!, 1, WholeMap(), history), new RowFollow(null!, 2, WholeMap(), history));
+        var found = new List<FollowedRange>();
+        var index = new FollowIndex(new TurnMeter(), (range, _) => found.Add(range));
+        index.Add(late);
+        index.Remove(late);
+        index.Pass(Change(1, 0) with { Position = 0 });
+        index.CompleteVersion();
         Assert.Empty(found);
-        var other = follows.Add(null!, 2, WholeMap(), 0);
-        follows.Resume(other);
-        follows.Resume(late);
-        follows.Find(Change(2, 0), found);
+        index.Add(other);
+        index.Add(late);
+        index.Pass(Change(2, 0) with { Position = 100 });
+        index.CompleteVersion();
         Assert.Equal([other, late], Assert.Single(found).Follows);
 
         static FollowedRange WholeMap() => new([(byte)PrimitiveKind.Map, .. "M"u8], [], []);
@@ -101,6 +104,36 @@ public class ManyFollowsTests
             Assert.True(recent.Has(recent.Add(Change(version, valueBytes))));
             recent.Limit(Share);
             Assert.InRange(recent.Bytes, 0, Share + Share / 8);
+        }
+    }
+
+    [Theory, InlineData(1), InlineData(2)]
+    public void A_search_of_the_recent_changes_agrees_with_a_list_of_them(ulong seed)
+    {
+        var (recent, random) = (new RecentChanges(), new Prng(seed));
+        var all = new List<(long Position, long Version, byte[] Key)>();
+        for (long version = 1; version <= 400; version++)
+        {
+            recent.Limit(version < 200 ? 256 * 1024 : 64 * 1024); // the table has few slots, and is replaced once
+            for (long left = random.Chance(0.05) ? 400 : random.Between(1, 4); left > 0; left--)
+            {
+                byte[] key = KeyOf(random.Chance(0.3) ? 0 : random.Below(3_000));
+                all.Add((recent.Add(Change(version, 4) with { Key = key }), version, key));
+            }
+            all.RemoveAll(change => !recent.Has(change.Position));
+            var (known, other) = (all[(int)random.Below(all.Count)], all[(int)random.Below(all.Count)]);
+            var range = new FollowedRange([(byte)PrimitiveKind.Map, .. "M"u8], known.Key, version % 2 == 0 ? [.. known.Key, 0] : []);
+            var later = all.FindAll(change => change.Version > other.Version);
+            long first = later
+                .Where(change => range.Contains(change.Key))
+                .Select(static c => c.Position)
+                .DefaultIfEmpty(recent.End)
+                .First();
+
+            Assert.InRange(recent.FirstAfter(other.Version, range), later.Count > 0 ? later[0].Position : recent.End, first);
+            uint checksum = FollowOrigin.ChecksumOf(known.Key, new byte[4]);
+            Assert.True(recent.Contains(range, known.Version, checksum));
+            Assert.False(recent.Contains(range, known.Version, checksum + 2));
         }
     }
 

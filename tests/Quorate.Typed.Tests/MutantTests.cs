@@ -29,6 +29,7 @@ public class MutantTests
             new WatchHistoryTests().A_follow_is_confirmed_only_when_other_replicas_keep_its_changes(),
         [Mutant.HistoryLeftOutOfSnapshot] = () => new WatchHistoryTests().The_history_survives_an_installed_snapshot(),
         [Mutant.InterestForgetsLastChange] = () => new WatchHistoryTests().A_client_finds_the_member_that_has_the_changes(),
+        [Mutant.LaterChangePassesHeldReply] = () => new TurnTests().A_reply_that_waits_for_late_changes_keeps_its_place_among_them(),
         [Mutant.ReplyPassesLateChanges] = () => new WatchHistoryTests().A_read_that_waited_for_a_lock_does_not_overtake_changes(),
         [Mutant.DroppedChangesStillClaimed] = () =>
             new WatchHistoryTests().Only_watched_data_is_recorded_and_a_busy_map_does_not_end_the_history_of_a_quiet_one(),

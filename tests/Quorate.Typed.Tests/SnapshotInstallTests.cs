@@ -23,7 +23,7 @@ public sealed class SnapshotInstallTests
         for (int poll = 0; poll < 4; poll++)
             away.Poll(cluster.Network.Now);
 
-        Assert.InRange(away.Machine.Store.EncodedBytes - before, 0, 1.5 * SnapshotRestore.TurnBytes);
+        Assert.InRange(away.Machine.Store.EncodedBytes - before, 0, away.Member.Meter.Share / 2);
         cluster.Network.Until(() => away.Machine.Digest == cluster.Leader.Machine.Digest);
     }
 }

@@ -12,9 +12,9 @@ public sealed class BackPressureTests
 {
     private const int Large = 100_000;
 
-    private static TestServer ServerWithLargeNode(FrontendOptions? options = null)
+    private static TestServer ServerWithLargeNode(FrontendOptions? options = null, long turnWork = long.MaxValue)
     {
-        var server = new TestServer(options);
+        var server = new TestServer(options, turnWork: turnWork);
         server.AddNode("/large", Encoding.UTF8.GetBytes(new string('x', Large)));
         return server;
     }
@@ -107,7 +107,7 @@ public sealed class BackPressureTests
     public void Clients_that_do_not_read_do_not_starve_those_that_do()
     {
         const int limit = 8_000_000;
-        var server = ServerWithLargeNode(new FrontendOptions { MaxUnsentMemberBytes = limit, TurnBytes = 500_000 });
+        var server = ServerWithLargeNode(new FrontendOptions { MaxUnsentMemberBytes = limit }, turnWork: 2_000_000);
         var nonReaders = Enumerable.Range(0, 100).Select(i => server.Connect($"10.0.0.1:{40_000 + i}")).ToList();
         var reader = server.Connect("10.0.0.2:40000");
         long answered = 0;
@@ -134,7 +134,7 @@ public sealed class BackPressureTests
     [Fact]
     public void A_change_that_thousands_watch_is_sent_in_several_turns()
     {
-        var server = new TestServer();
+        var server = new TestServer(turnWork: Limits.TurnWork);
         var clients = Enumerable.Range(0, 3000).Select(i => server.Connect($"127.0.0.1:{10_000 + i}")).ToList();
         foreach (var c in clients)
             server.Frontend.Watches.Add(((ZooKeeperConnection)c.Connection.Owner!).Slot, "/v"u8, WatchModes.Data);
@@ -144,13 +144,13 @@ public sealed class BackPressureTests
         for (int received = 0; received < clients.Count; turns++)
         {
             var now = clients.Where(c => c.Connection.Flushed).ToList();
-            Assert.InRange(now.Count, 0, TurnBudget.MaxSends);
+            Assert.InRange(now.Count, 0, server.Tree.Meter.Share / Work.Send + 1);
             foreach (var c in now)
                 Assert.Equal("1(/v)", c.TakeSummary());
             received += now.Count;
             server.Turn();
         }
-        Assert.InRange(turns, 3, 5);
+        Assert.InRange(turns, 6, 8);
     }
 
     /// <summary>
@@ -159,7 +159,7 @@ public sealed class BackPressureTests
     [Fact]
     public void A_turn_stays_within_its_budget_and_every_client_is_served()
     {
-        var server = ServerWithLargeNode(new FrontendOptions { TurnBytes = 1_000_000 });
+        var server = ServerWithLargeNode(turnWork: 4_000_000);
         var clients = Enumerable.Range(0, 100).Select(i => server.Connect($"127.0.0.1:{40_000 + i}")).ToList();
         int[] answered = new int[clients.Count];
         for (int turn = 0; turn < 100; turn++)

@@ -1,4 +1,5 @@
 using System.Text;
+using Quorate.Primitives.Tree;
 using Quorate.Simulation.ZooKeeperClients;
 using Quorate.ZooKeeper.Tests.Support;
 
@@ -136,6 +137,35 @@ public sealed class LongAnswerTests
     }
 
     [Fact]
+    public void Deletions_cost_the_same_however_many_lists_are_in_progress()
+    {
+        Assert.Equal(WorkOfDeletions(lists: 1), WorkOfDeletions(lists: 8));
+
+        static long WorkOfDeletions(int lists)
+        {
+            const int Children = 20_000;
+            var server = Slices.ServerWith(Children);
+            var clients = Enumerable.Range(0, lists).Select(_ => server.Connect()).ToList();
+            clients.ForEach(static client => client.Post(OpCode.GetChildren, RawClient.PathFlag("/p")));
+            server.Turn();
+            long before = server.Frontend.Shares.Meter.Total;
+            for (int i = 0; i < Children; i += 2)
+            {
+                var request = new ByteWriter();
+                TreeRequests.Begin(request, Identities.OfAddress("127.0.0.1"));
+                TreeRequests.Delete(request, Encoding.UTF8.GetBytes("/p/" + Slices.NameOf(i)), -1);
+                server.Sessions.Apply(request.Written, 0);
+            }
+            long work = server.Frontend.Shares.Meter.Total - before;
+            foreach (var other in clients.Skip(1))
+                other.Connection.Owner!.OnClosed(other.Connection, CloseReason.Other("gone"));
+            var (bytes, _, _) = server.Collect(clients[0]);
+            Assert.Equal(Slices.Names(0, Children), Assert.Single(Slices.SplitFrames(bytes)).Names);
+            return work;
+        }
+    }
+
+    [Fact]
     public void A_connection_that_closes_during_a_list_leaves_nothing_behind()
     {
         var server = Slices.ServerWith(60_000);
@@ -158,7 +188,7 @@ public sealed class LongAnswerTests
     [Fact]
     public void Many_concurrent_lists_are_complete_and_each_turn_stays_within_its_budget()
     {
-        var server = Slices.ServerWith(20_000);
+        var server = Slices.ServerWith(20_000, turnWork: Limits.TurnWork);
         var clients = Enumerable.Range(0, 40).Select(i => server.Connect($"127.0.0.1:{41_000 + i}")).ToList();
         foreach (var c in clients)
             c.Post(OpCode.GetChildren, RawClient.PathFlag("/p"));
@@ -173,7 +203,7 @@ public sealed class LongAnswerTests
                 received[c].AddRange(bytes);
                 all += bytes.Length;
             }
-            Assert.InRange(all, 0, (Limits.TurnBytes * 3 / 2) + Limits.TurnReplyBytes);
+            Assert.InRange(all, 0, 2 * (server.Tree.Meter.Share + Limits.TurnReplyBytes));
             server.AddNode("/q" + turn);
         }
         foreach (var c in clients)

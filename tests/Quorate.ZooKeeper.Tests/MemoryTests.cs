@@ -12,10 +12,11 @@ public sealed class MemoryTests
     /// <summary>A watch on a path of this length is charged 4 KiB.</summary>
     private const int PathBytes = 2_000;
 
-    private static TestServer CreateServer(bool appliesImmediately = true) =>
+    private static TestServer CreateServer(bool appliesImmediately = true, long turnWork = long.MaxValue) =>
         new(
             new FrontendOptions { Memory = new MemoryLimits(MemoryLimits.Max, MemoryLimits.MinClients) },
-            appliesImmediately: appliesImmediately
+            appliesImmediately: appliesImmediately,
+            turnWork: turnWork
         );
 
     private static string PathOf(int number) => $"/{number}".PadRight(PathBytes, 'p');
@@ -69,7 +70,7 @@ public sealed class MemoryTests
     }
 
     [Fact]
-    public void Reads_that_must_be_answered_before_a_write_stop_at_the_limit_of_one_turn()
+    public void Reads_that_must_be_answered_before_a_write_are_charged_to_the_meter_that_stops_applying()
     {
         const int Reads = 60,
             DataBytes = 60_000;
@@ -83,8 +84,9 @@ public sealed class MemoryTests
             client.PostCreate("/other");
             client.Turn();
         }
+        long before = server.Frontend.Shares.Meter.Total;
         server.Sessions.ApplyAll();
-        Assert.Equal(Share / (Reads * DataBytes), clients.Count(static client => !client.IsClosed));
+        Assert.InRange(server.Frontend.Shares.Meter.Total - before, clients.Count * Reads * DataBytes, long.MaxValue);
     }
 
     [Fact]
@@ -109,17 +111,26 @@ public sealed class MemoryTests
     }
 
     [Fact]
-    public void An_event_that_cannot_be_written_for_all_watchers_disconnects_the_rest()
+    public void An_event_that_cannot_be_written_for_all_watchers_at_once_reaches_the_rest_later()
     {
         const int Watchers = 40,
             NameBytes = 500_000;
-        var server = CreateServer();
+        var server = CreateServer(turnWork: Limits.TurnWork);
         var watchers = Enumerable.Range(0, Watchers).Select(_ => server.Connect()).ToList();
         foreach (var watcher in watchers)
             Assert.Equal(ErrorCode.Ok, watcher.Ask(OpCode.AddWatch, RawClient.PathInt("/", 1)).Error);
         server.Connect().PostCreate("/".PadRight(NameBytes, 'n'));
-        server.Turn();
-        Assert.InRange(watchers.Count(static watcher => !watcher.IsClosed), 1, Share / NameBytes + 1);
-        Assert.All(watchers, static watcher => Assert.True(watcher.IsClosed || watcher.Connection.Output.Length > NameBytes));
+        int received = 0;
+
+        for (int turn = 0; turn < Watchers; turn++)
+        {
+            server.Turn();
+            int events = watchers.Sum(static watcher => watcher.TakeFrames().Count);
+            Assert.InRange(events * NameBytes, 0, Limits.TurnWork);
+            received += events;
+        }
+
+        Assert.Equal(Watchers, received);
+        Assert.Empty(server.DisconnectLines);
     }
 }

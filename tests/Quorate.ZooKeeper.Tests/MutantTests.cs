@@ -16,6 +16,8 @@ public class MutantTests
         [Mutant.ListChangesInTheMiddle] = () =>
             new LongAnswerTests().Changes_to_the_parent_during_a_list_are_not_seen_and_do_not_lengthen_a_turn(false),
         [Mutant.EventInsideList] = () => new LongAnswerTests().Events_of_the_same_connection_follow_the_list(),
+        [Mutant.ReplyPassesLateEvents] = () => new LateEventTests().Late_events_and_replies_arrive_as_if_none_were_late(1),
+        [Mutant.WatchPassesLateEvents] = () => new LateEventTests().Late_events_and_replies_arrive_as_if_none_were_late(1),
     };
 
     public static TheoryData<Mutant> Planted => [.. s_tests.Keys];

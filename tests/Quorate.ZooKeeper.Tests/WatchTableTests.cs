@@ -54,6 +54,16 @@ public sealed class WatchTableTests
         }
     }
 
+    private static List<int> Fire(WatchTable table, int type, byte[] path)
+    {
+        var owners = new List<int>();
+        table.BeginFire(type, path);
+        while (table.FireNext(out int owner))
+            if (owner >= 0)
+                owners.Add(owner);
+        return owners;
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -61,7 +71,8 @@ public sealed class WatchTableTests
     public void The_table_behaves_like_a_naive_one(ulong seed)
     {
         var prng = new Prng(seed);
-        var table = new WatchTable(new TurnMeter());
+        var meter = new TurnMeter(12 * Work.Change);
+        var table = new WatchTable(meter);
         var naive = new Naive();
         string[] paths =
         [
@@ -91,14 +102,13 @@ public sealed class WatchTableTests
                     Assert.Equal(naive.Remove(owner, path, modes), table.Remove(owner, bytes, modes));
                     break;
                 case 5 when prng.Chance(0.2):
-                    int most = 3;
-                    while (!table.RemoveOwner(owner, ref most))
-                        most = 3;
+                    while (!table.RemoveOwner(owner))
+                        meter.BeginTurn();
                     naive.Rows.RemoveAll(r => r.Owner == owner);
                     break;
                 default:
                     int type = (int)prng.Between(1, 5);
-                    Assert.Equal(naive.Fire(type, path), table.Fire(type, bytes).ToArray());
+                    Assert.Equal(naive.Fire(type, path), Fire(table, type, bytes));
                     break;
             }
             Assert.Equal(naive.Rows.Count, table.Count);

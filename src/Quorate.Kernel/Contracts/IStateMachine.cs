@@ -178,8 +178,10 @@ internal interface ISweepingMachine
     /// <summary>Counts the running time at a replica under a trusted leader, before a turn applies entries (time.md §2).</summary>
     void CountTime(long clockMillis, bool isServing) { }
 
-    /// <summary>Adds at most <paramref name="max"/> requests for what is due.</summary>
-    void CollectSweep(ExpiryTest hasExpired, int max, List<byte[]> requests);
+    /// <summary>Adds at most <paramref name="max"/> requests for what is due, in one slice of the meter.</summary>
+    /// <param name="continues">Whether to continue where the last call stopped.</param>
+    /// <returns><see langword="true"/> if there is more to examine.</returns>
+    bool CollectSweep(ExpiryTest hasExpired, int max, List<byte[]> requests, bool continues = false);
 
     /// <summary>
     /// Determines whether there is unprepared work that cannot wait for the next sweep: a waiter blocked by an ended session, or an expired

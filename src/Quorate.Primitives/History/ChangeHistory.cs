@@ -124,6 +124,7 @@ internal sealed class ChangeHistory
     /// <summary>Ends the histories that have had neither an interest nor a follow for <see cref="MaxIdleSweeps"/> calls.</summary>
     public void Sweep()
     {
+        Recent.DropIndexes();
         for (int i = _all.Count - 1; i >= 0; i--)
             if (_all[i] is { Follows: 0, HasInterest: false } idle && ++idle.IdleSweeps > MaxIdleSweeps)
                 RemoveIfUnused(idle);

@@ -18,8 +18,8 @@ internal class ChangeRange(byte[] scope, byte[] from, byte[] to)
 
     public ulong PrimitiveId => PrimitiveHistory.IdOf(Kind, Scope.AsSpan(1));
 
-    /// <summary>Gets the hash under which <see cref="RecentChanges"/> records the last change of the row or primitive.</summary>
-    public ulong Hash => IsKey ? Hash64.Of(From, PrimitiveId) : PrimitiveId;
+    /// <summary>Gets the hash under which <see cref="RecentChanges"/> records the last change of a single key.</summary>
+    public ulong Hash => Hash64.Of(From, PrimitiveId);
 
     public bool Contains(ReadOnlySpan<byte> key) => key.SequenceCompareTo(From) >= 0 && (To.Length == 0 || key.SequenceCompareTo(To) < 0);
 }

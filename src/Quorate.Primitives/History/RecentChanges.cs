@@ -14,7 +14,8 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
 {
     public const long MaxBytes = 64 * 1024 * 1024;
 
-    // The offsets in a frame of the follow's ID and of the flag that marks the last change of a version.
+    // The offsets in a frame of the follow's ID and of the flag that marks the last change of a version. While a frame is stored, the
+    // place of its ID holds the position of the previous change whose row has the same slot in the table.
     public const int IdAt = 5;
     public const int LastAt = VersionAt + 8;
     private const int VersionAt = IdAt + 8;
@@ -24,11 +25,14 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     private const int HeaderBytes = 8;
     private const int OffsetBits = 32;
 
-    /// <summary>The maximum size of the table that maps the hash of a primitive or row to the position of its last change.</summary>
+    /// <summary>The maximum size of the table that maps the hash of a row to the position of its last change.</summary>
     private const int MaxTableSize = 64 * 1024;
 
     /// <summary>The minimum segment size under a limit. A segment takes a quarter of the limit, and the table an eighth.</summary>
     private const int MinSegmentBytes = 16 * 1024;
+
+    /// <summary>The number of changes that a search passes before it uses an index.</summary>
+    private const int MaxPassed = 32;
 
     private readonly Queue<Segment> _free = new();
     private Segment[] _segments = [];
@@ -37,13 +41,26 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     private long _next;
     private long _bytes;
     private long _limit = long.MaxValue;
-    private long _newestPosition = -1;
+    private long _newestVersion;
+
+    /// <summary>The version after which the table has recorded every change.</summary>
+    private long _recordedAfter;
 
     /// <summary>A buffer of consecutive changes, which are dropped together.</summary>
     private sealed class Segment(int capacity)
     {
         public readonly ByteWriter Bytes = new(capacity);
         public long FirstVersion;
+
+        /// <summary>The <see cref="AddedBytes"/> before its first change.</summary>
+        public long BytesBefore;
+        public int Changes;
+
+        /// <summary>The offsets of every <see cref="MaxPassed"/>th change.</summary>
+        public readonly List<int> Marks = [];
+
+        /// <summary>Its changes up to a version by their checksums. Only the search of a large version creates it.</summary>
+        public (HashedOffsets? Index, long Version) Checksums;
 
         /// <summary>Whether a snapshot may still read it, so that it must not be reused.</summary>
         public bool IsShared;
@@ -71,21 +88,21 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
 
     private Segment Newest => Of(_next - 1);
 
-    /// <summary>A new table assumes that the newest change may have touched any row.</summary>
     private void ResizeTable()
     {
         int size = 1 << BitOperations.Log2((ulong)Math.Clamp(_limit / 8 / sizeof(long), 1_024, MaxTableSize));
         if (size == _lastPositions.Length)
             return;
         _lastPositions = new long[size];
-        Array.Fill(_lastPositions, _newestPosition);
+        Array.Fill(_lastPositions, -1);
+        _recordedAfter = _newestVersion;
     }
 
     /// <summary>Discards all changes without reporting them, and releases the memory.</summary>
     public void Clear()
     {
         _first = _next;
-        _bytes = UsedBytes = 0;
+        _bytes = UsedBytes = _newestVersion = 0;
         _segments = [];
         _lastPositions = [];
         _free.Clear();
@@ -118,21 +135,23 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
         UsedBytes += length;
         Meter.Spend(Work.Lookup + length);
         long position = End;
+        if (Newest.Changes++ % MaxPassed == 0)
+            Newest.Marks.Add(w.Length);
         w.Int32(length);
         w.Int32(1 + change.Name.Length);
         w.Byte((byte)change.Kind);
         w.Bytes(change.Name);
-        ulong hash = PrimitiveHistory.IdOf(change.Kind, change.Name);
+        ref long last = ref LastOf(Hash64.Of(change.Key, PrimitiveHistory.IdOf(change.Kind, change.Name)));
         int frame = TypedFrames.Begin(w, (byte)MemberFrame.Event);
-        w.Int64(0);
+        w.Int64(last);
         w.Int64(change.Version);
         w.Bool(false);
         w.Sized(change.Key);
         w.Bool(change.Exists);
         w.Sized(change.Value);
         TypedFrames.End(w, frame);
-        LastOf(hash) = LastOf(Hash64.Of(change.Key, hash)) = _newestPosition = position;
-        return position;
+        _newestVersion = change.Version;
+        return last = position;
     }
 
     private void AddSegment(int length, long version)
@@ -147,7 +166,8 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
             Drop();
         if (bytes > SegmentBytes || !_free.TryDequeue(out var segment))
             segment = new Segment(bytes);
-        segment.FirstVersion = version;
+        (segment.FirstVersion, segment.BytesBefore, segment.Changes, segment.Checksums) = (version, AddedBytes, 0, default);
+        segment.Marks.Clear();
         _bytes += segment.Bytes.Capacity;
         _segments[_next++ & (_segments.Length - 1)] = segment;
     }
@@ -158,6 +178,7 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
         _segments[_first++ & (_segments.Length - 1)] = null!;
         _bytes -= segment.Bytes.Capacity;
         UsedBytes -= segment.Bytes.Length;
+        Meter.Spend((long)Work.Lookup * segment.Changes);
         for (var r = new ByteReader(segment.Bytes.Written); !r.AtEnd; )
         {
             var change = ReadChange(ref r);
@@ -214,65 +235,116 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
 
     public static long VersionOf(ReadOnlySpan<byte> frame) => BinaryPrimitives.ReadInt64LittleEndian(frame[VersionAt..]);
 
-    /// <summary>Returns the position of the first change after a version, or <see cref="End"/> if the range has none.</summary>
-    public long FirstAfter(long version, ChangeRange range)
+    /// <summary>Gets the position of the oldest change, or <see cref="End"/>.</summary>
+    public long First => _first << OffsetBits;
+
+    /// <summary>Returns the size of the changes from a position on.</summary>
+    public long BytesFrom(long position) =>
+        position >= End ? 0
+        : Has(position) ? AddedBytes - Of(position >> OffsetBits).BytesBefore - (int)position
+        : UsedBytes;
+
+    public RowChange ChangeAt(long position)
     {
-        long last = LastOf(range);
-        if (last < 0 || !Has(last) || VersionOf(FrameAt(last)) <= version)
-            return End;
-        long segment = _next - 1;
-        while (segment > _first && Of(segment).FirstVersion > version)
-            segment--;
-        long position = segment << OffsetBits;
-        while (position < End && VersionOf(FrameAt(position)) <= version)
-            position = After(position);
-        return position;
+        var r = new ByteReader(EntryAt(position));
+        return ReadChange(ref r) with { Position = position };
     }
 
-    /// <summary>Returns the position of the next change in a range, that at which the search stopped, or <see cref="End"/>.</summary>
-    /// <param name="skips">The number of changes that may be skipped. It is reduced by those that were.</param>
-    public long Find(ChangeRange range, long position, ref int skips)
+    /// <summary>
+    /// Returns a position that precedes all changes of a range after a version, and no change up to that version. For a key that has not
+    /// changed, that is nearly always <see cref="End"/>.
+    /// </summary>
+    public long FirstAfter(long version, ChangeRange range)
     {
-        for (position = Normalize(position); position < End; )
+        if (_next == _first)
+            return End;
+        if (!range.IsKey || version < _recordedAfter)
+            return FirstAfter(version);
+        long first = End;
+        long at = LastOf(range.Hash);
+        for (int passed = 0; at >= 0 && Has(at) && VersionAtPosition(at) > version; passed++)
         {
-            long segment = position >> OffsetBits;
-            var bytes = Of(segment).Bytes.Written;
-            int at = (int)position;
-            for (; at < bytes.Length; at += BinaryPrimitives.ReadInt32LittleEndian(bytes[at..]), skips--)
-                if (skips == 0 || IsInRange(range, bytes[at..]))
-                    return (segment << OffsetBits) + at;
-            position = Normalize((segment << OffsetBits) + at);
+            Meter.Spend(Work.Lookup);
+            if (passed == MaxPassed)
+                return FirstAfter(version);
+            if (IsInRange(range, EntryAt(at)))
+                first = at;
+            at = BinaryPrimitives.ReadInt64LittleEndian(FrameAt(at)[IdAt..]);
         }
-        return position;
+        return first;
     }
 
     /// <summary>Determines whether a range has a change with the specified version and <see cref="FollowOrigin.ChecksumOf"/>.</summary>
     public bool Contains(ChangeRange range, long version, uint checksum)
     {
-        long last = LastOf(range);
-        if (last >= 0 && Has(last) && VersionOf(FrameAt(last)) == version && Matches(range, last, checksum))
-            return true;
-        for (long at = FirstAfter(version - 1, range); at < End && VersionOf(FrameAt(at)) == version; at = After(at))
-            if (Matches(range, at, checksum))
+        long at = _next == _first ? End : FirstAfter(version - 1);
+        for (int passed = 0; passed < MaxPassed; passed++, at = After(at))
+        {
+            if (at == End || VersionAtPosition(at) != version)
+                return false;
+            if (Matches(range, at, version, checksum))
                 return true;
+        }
+        for (long number = at >> OffsetBits; number < _next && Of(number).FirstVersion <= version; number++)
+            foreach (ulong key in ChecksumsOf(number, version).Find(Hash64.Mix((ulong)version, checksum)))
+                if (Matches(range, (number << OffsetBits) + HashedOffsets.OffsetOf(key), version, checksum))
+                    return true;
         return false;
     }
 
-    private bool Matches(ChangeRange range, long position, uint checksum)
+    /// <summary>Releases the memory that searches have added.</summary>
+    public void DropIndexes()
     {
-        var r = new ByteReader(EntryAt(position));
-        var change = ReadChange(ref r);
-        return IsInRange(range, EntryAt(position)) && FollowOrigin.ChecksumOf(change.Key, change.Value) == checksum;
+        for (long number = _first; number < _next; number++)
+            Of(number).Checksums = default;
     }
 
-    /// <summary>Determines whether a change is the last one of its version in a range.</summary>
-    public bool EndsVersion(ChangeRange range, long position)
+    private long FirstAfter(long version)
     {
-        long version = VersionOf(FrameAt(position));
-        for (position = After(position); position < End && VersionOf(FrameAt(position)) == version; position = After(position))
-            if (IsInRange(range, EntryAt(position)))
-                return false;
-        return true;
+        long number = _next - 1;
+        while (number > _first && Of(number).FirstVersion > version)
+            number--;
+        var marks = Of(number).Marks;
+        int low = 0;
+        for (int high = marks.Count; high - low > 1; )
+        {
+            int middle = (low + high) / 2;
+            (low, high) = VersionAtPosition((number << OffsetBits) + marks[middle]) <= version ? (middle, high) : (low, middle);
+        }
+        Meter.Spend(Work.Change);
+        long position = (number << OffsetBits) + marks[low];
+        while (position < End && VersionAtPosition(position) <= version)
+            position = After(position);
+        return position;
+    }
+
+    private HashedOffsets ChecksumsOf(long number, long version)
+    {
+        var segment = Of(number);
+        if (segment.Checksums is { Index: { } known } && segment.Checksums.Version >= version)
+            return known;
+        Meter.Spend(segment.Bytes.Length + ((long)Work.Lookup * segment.Changes));
+        var index = new HashedOffsets(segment.Changes);
+        for (var r = new ByteReader(segment.Bytes.Written); !r.AtEnd; )
+        {
+            int offset = r.Position;
+            var change = ReadChange(ref r);
+            index.Add(Hash64.Mix((ulong)change.Version, FollowOrigin.ChecksumOf(change.Key, change.Value)), offset);
+        }
+        index.Sort();
+        segment.Checksums = (index, _newestVersion);
+        return index;
+    }
+
+    private long VersionAtPosition(long position) => VersionOf(FrameAt(position));
+
+    private bool Matches(ChangeRange range, long position, long version, uint checksum)
+    {
+        var change = ChangeAt(position);
+        if (change.Version != version || !IsInRange(range, EntryAt(position)))
+            return false;
+        Meter.Spend(change.Key.Length + change.Value.Length);
+        return FollowOrigin.ChecksumOf(change.Key, change.Value) == checksum;
     }
 
     private static bool IsInRange(ChangeRange range, ReadOnlySpan<byte> entry)
@@ -291,7 +363,7 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     }
 
     /// <summary>Converts the end of a segment to the start of the next one, if there is one.</summary>
-    private long Normalize(long position)
+    public long Normalize(long position)
     {
         long segment = position >> OffsetBits;
         return segment < _next - 1 && (int)position == Of(segment).Bytes.Length ? (segment + 1) << OffsetBits : position;
@@ -306,9 +378,6 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     private static int ScopeLength(ReadOnlySpan<byte> entry) => BinaryPrimitives.ReadInt32LittleEndian(entry[4..]);
 
     private Segment Of(long number) => _segments[number & (_segments.Length - 1)];
-
-    /// <summary>Returns a position after which the range has no change, or -1.</summary>
-    private long LastOf(ChangeRange range) => _lastPositions.Length == 0 ? -1 : LastOf(range.Hash);
 
     private ref long LastOf(ulong hash) => ref _lastPositions[hash & (ulong)(_lastPositions.Length - 1)];
 }

@@ -34,8 +34,7 @@ internal sealed class AccessLists
 
     public ulong HashOf(int list) => _lists[list].Hash;
 
-    /// <summary>Returns the permissions of world:anyone.</summary>
-    public int WorldPerms(int list) => _lists[list].WorldPerms;
+    public ref readonly AccessList this[int list] => ref _lists[list].Entries;
 
     public void Hold(int list) => _lists[list].Holders++;
 
@@ -120,9 +119,8 @@ internal sealed class AccessLists
         int bucket = (int)hash & _buckets.Length - 1;
         _lists[list] = new List
         {
-            Bytes = bytes,
+            Entries = new AccessList(bytes),
             Hash = hash,
-            WorldPerms = WorldPermsOf(bytes),
             Next = _buckets[bucket],
         };
         _buckets[bucket] = list;
@@ -155,16 +153,6 @@ internal sealed class AccessLists
         }
     }
 
-    private static int WorldPermsOf(ReadOnlySpan<byte> bytes)
-    {
-        int perms = 0;
-        var r = new AclReader(bytes);
-        while (r.Next())
-            if (r.Scheme.SequenceEqual("world"u8))
-                perms |= r.Perms;
-        return perms;
-    }
-
     private static byte[] Canonical(int perms)
     {
         var w = new ByteWriter(32);
@@ -175,12 +163,13 @@ internal sealed class AccessLists
 
     private struct List
     {
-        public byte[]? Bytes;
+        public AccessList Entries;
         public ulong Hash;
         public int Holders;
-        public int WorldPerms;
 
         /// <summary>The next list in the bucket, or the next free number.</summary>
         public int Next;
+
+        public readonly byte[]? Bytes => Entries.Bytes;
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using System.Text;
 
 namespace Quorate.Primitives.Tree;
@@ -16,7 +15,7 @@ internal enum IdentitySource : byte
     ClientSignature,
 }
 
-/// <summary>Validates access control lists and checks identities against them (zookeeper.md §2.5).</summary>
+/// <summary>Validates access control lists (zookeeper.md §2.5).</summary>
 internal static class AccessRules
 {
     /// <summary>
@@ -30,7 +29,7 @@ internal static class AccessRules
         TreeOptions options,
         int maxBytes,
         ByteWriter into,
-        TurnMeter meter
+        HashedOffsets scratch
     )
     {
         var list = new AclReader(requested);
@@ -39,12 +38,12 @@ internal static class AccessRules
         int start = into.Length;
         int count = 0;
         into.Int32(0);
-        for (int i = 0; list.Next(); i++)
+        var index = list.Count > 1 ? IndexOf(requested, scratch) : null;
+        for (int offset = list.Position; list.Next(); offset = list.Position)
         {
             if (into.Length - start > maxBytes)
                 return false;
-            meter.Spend(Work.Lookup + (long)Work.Visit * i);
-            if (IsRepeated(requested, i, list))
+            if (index is not null && IsRepeated(requested, index, list, offset))
                 continue;
             if (list.Scheme.SequenceEqual("auth"u8))
             {
@@ -66,53 +65,30 @@ internal static class AccessRules
         return true;
     }
 
-    /// <summary>Returns whether an entry grants any of these permissions to any of these identities.</summary>
-    public static bool Allows(ReadOnlySpan<byte> list, int perms, ReadOnlySpan<byte> identities, IdentitySource source, TurnMeter meter)
-    {
-        var ids = Identities.Read(identities);
-        while (ids.Next())
-        {
-            if (source != IdentitySource.Trusted && !Counts(ids, source))
-                continue;
-            if (ids.Scheme.SequenceEqual("super"u8))
-                return true;
-            var entries = new AclReader(list);
-            meter.Spend((long)Work.Visit * entries.Count);
-            while (entries.Next())
-                if ((entries.Perms & perms) != 0 && entries.Scheme.SequenceEqual(ids.Scheme) && Matches(ids.Scheme, ids.Id, entries.Id))
-                    return true;
-        }
-        return false;
-    }
-
-    /// <summary>
-    /// Checks whether an identity counts in a Byzantine group: <c>super</c> never does, and a key only with its signature (pbft.md §17 H4).
-    /// </summary>
-    private static bool Counts(in IdentityReader who, IdentitySource source)
-    {
-        if (who.Scheme.SequenceEqual("key"u8))
-            return source == IdentitySource.ClientSignature;
-        return !who.Scheme.SequenceEqual("super"u8) && !(who.Scheme.SequenceEqual("sasl"u8) && who.Id.SequenceEqual("super"u8));
-    }
-
     private static bool IsKey(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id) =>
         scheme.SequenceEqual("key"u8) && PublicKey.Parse(Encoding.UTF8.GetString(id)) is not null;
 
-    private static bool Matches(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id, ReadOnlySpan<byte> entry)
+    private static ulong HashOf(in AclReader entry) => Hash64.Mix(Identities.HashOf(entry.Scheme, entry.Id), (ulong)entry.Perms);
+
+    private static HashedOffsets IndexOf(ReadOnlySpan<byte> requested, HashedOffsets index)
     {
-        if (scheme.SequenceEqual("ip"u8))
-            return MatchesAddress(id, entry);
-        if (scheme.SequenceEqual("sasl"u8) && id.SequenceEqual("super"u8))
-            return true;
-        return id.SequenceEqual(entry);
+        index.Clear();
+        var entries = new AclReader(requested);
+        for (int offset = entries.Position; entries.Next(); offset = entries.Position)
+            index.Add(HashOf(entries), offset);
+        index.Sort();
+        return index;
     }
 
-    private static bool IsRepeated(ReadOnlySpan<byte> requested, int index, AclReader entry)
+    /// <summary>Determines whether an equal entry precedes the one at an offset.</summary>
+    private static bool IsRepeated(ReadOnlySpan<byte> requested, HashedOffsets index, in AclReader entry, int offset)
     {
-        var before = new AclReader(requested);
-        for (int i = 0; i < index && before.Next(); i++)
-            if (before.Perms == entry.Perms && before.Id.SequenceEqual(entry.Id) && before.Scheme.SequenceEqual(entry.Scheme))
-                return true;
+        foreach (ulong key in index.Find(HashOf(entry)))
+        {
+            var first = AclReader.At(requested, HashedOffsets.OffsetOf(key));
+            if (first.Perms == entry.Perms && first.Id.SequenceEqual(entry.Id) && first.Scheme.SequenceEqual(entry.Scheme))
+                return HashedOffsets.OffsetOf(key) < offset;
+        }
         return false;
     }
 
@@ -146,7 +122,7 @@ internal static class AccessRules
         if (scheme.SequenceEqual("digest"u8))
             return IsDigest(id);
         if (scheme.SequenceEqual("ip"u8))
-            return !IsDottedV6(id) && TryNet(id, out _, out _, out _);
+            return !IsDottedV6(id) && IpNetwork.TryParse(id, out _);
         return source != IdentitySource.Trusted && IsKey(scheme, id);
     }
 
@@ -169,7 +145,7 @@ internal static class AccessRules
     }
 
     private static bool WasAcceptedByFirstRules(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id) =>
-        FirstRules.Accepts(scheme, id) || (scheme.SequenceEqual("ip"u8) && TryNet(id, out _, out _, out _));
+        FirstRules.Accepts(scheme, id) || (scheme.SequenceEqual("ip"u8) && IpNetwork.TryParse(id, out _));
 
     /// <summary>Detects an IPv4 address in IPv6 notation. ZooKeeper rejects it, and knows such a client by its IPv4 form.</summary>
     private static bool IsDottedV6(ReadOnlySpan<byte> id) => id.Contains((byte)':') && id.Contains((byte)'.');
@@ -180,123 +156,5 @@ internal static class AccessRules
         id = id.TrimEnd((byte)':');
         int colon = id.IndexOf((byte)':');
         return colon >= 0 && id[(colon + 1)..].IndexOf((byte)':') < 0;
-    }
-
-    private static bool MatchesAddress(ReadOnlySpan<byte> address, ReadOnlySpan<byte> entry)
-    {
-        if (
-            !TryNet(entry, out var net, out int bytes, out int bits)
-            || !TryAddress(address, out var mine, out int myBytes)
-            || bytes != myBytes
-        )
-            return false;
-        if (bits == 0)
-            return true;
-        int drop = bytes * 8 - bits;
-        return net >> drop == mine >> drop;
-    }
-
-    /// <summary>Parses ADDRESS or ADDRESS/BITS.</summary>
-    private static bool TryNet(ReadOnlySpan<byte> text, out UInt128 address, out int bytes, out int bits)
-    {
-        int slash = text.IndexOf((byte)'/');
-        bits = 0;
-        if (!TryAddress(slash < 0 ? text : text[..slash], out address, out bytes))
-            return false;
-        bits = bytes * 8;
-        if (slash < 0)
-            return true;
-        return Utf8Parser.TryParse(text[(slash + 1)..], out bits, out int used)
-            && used == text.Length - slash - 1
-            && bits >= 0
-            && bits <= bytes * 8;
-    }
-
-    private static bool TryAddress(ReadOnlySpan<byte> text, out UInt128 address, out int bytes)
-    {
-        bytes = 4;
-        if (text.IndexOf((byte)':') < 0)
-            return TryV4(text, out address);
-        bytes = 16;
-        return TryV6(text, out address);
-    }
-
-    private static bool TryV4(ReadOnlySpan<byte> text, out UInt128 address)
-    {
-        address = 0;
-        for (int i = 0; i < 4; i++)
-        {
-            int dot = i < 3 ? text.IndexOf((byte)'.') : text.Length;
-            if (dot is < 1 or > 9)
-                return false;
-            int value = 0;
-            foreach (byte b in text[..dot])
-            {
-                if (b is < (byte)'0' or > (byte)'9')
-                    return false;
-                value = value * 10 + b - '0';
-            }
-            if (value > 255)
-                return false;
-            address = address << 8 | (uint)value;
-            text = i < 3 ? text[(dot + 1)..] : default;
-        }
-        return true;
-    }
-
-    /// <summary>Parses groups of up to four hexadecimal digits, with at most one "::" and an optional dotted address at the end.</summary>
-    private static bool TryV6(ReadOnlySpan<byte> text, out UInt128 address)
-    {
-        address = 0;
-        UInt128 head = 0;
-        int groups = 0;
-        int gap = -1;
-        if (text.StartsWith("::"u8))
-        {
-            gap = 0;
-            text = text[2..];
-        }
-        while (!text.IsEmpty)
-        {
-            int colon = text.IndexOf((byte)':');
-            var group = colon < 0 ? text : text[..colon];
-            if (colon < 0 && group.IndexOf((byte)'.') >= 0)
-            {
-                if (!TryV4(group, out var tail))
-                    return false;
-                head = head << 32 | tail;
-                groups += 2;
-                break;
-            }
-            if (group.Length is 0 or > 4 || !Utf8Parser.TryParse(group, out uint value, out int used, 'x') || used != group.Length)
-                return false;
-            head = head << 16 | value;
-            if (++groups > 8)
-                return false;
-            if (colon < 0)
-                break;
-            text = text[(colon + 1)..];
-            if (text.IsEmpty)
-                return false;
-            if (text[0] != ':')
-                continue;
-            if (gap >= 0)
-                return false;
-            gap = groups;
-            text = text[1..];
-        }
-        if (gap < 0 ? groups != 8 : groups >= 8)
-            return false;
-        if (gap < 0)
-        {
-            address = head;
-            return true;
-        }
-        int behind = (groups - gap) * 16;
-        var low = behind == 0 ? 0 : head & (UInt128.One << behind) - 1;
-        address = (behind == 128 ? 0 : head >> behind << 16 * (8 - gap) % 128) | low;
-        if (gap == 0)
-            address = low;
-        return true;
     }
 }

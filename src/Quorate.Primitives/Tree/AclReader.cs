@@ -16,11 +16,22 @@ internal ref struct AclReader
 
     public int Count { get; }
 
+    /// <summary>Gets the offset of the next entry.</summary>
+    public readonly int Position => _reader.Position;
+
     public int Perms { get; private set; }
 
     public ReadOnlySpan<byte> Scheme { get; private set; }
 
     public ReadOnlySpan<byte> Id { get; private set; }
+
+    /// <summary>Reads the entry at an offset.</summary>
+    public static AclReader At(ReadOnlySpan<byte> list, int offset)
+    {
+        var entry = new AclReader { _reader = new ByteReader(list[offset..]), _left = 1 };
+        entry.Next();
+        return entry;
+    }
 
     public bool Next()
     {

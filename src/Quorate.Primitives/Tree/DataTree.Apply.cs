@@ -6,11 +6,13 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed partial class DataTree
 {
-    private readonly Comparison<int> _byAge;
     private readonly ByteWriter _comparedPath = new();
-    private int[] _ending = new int[16];
-    private int _endingCount;
-    private int _ended; // of a session whose end is being applied
+
+    /// <summary>The nodes of a session whose end is being applied. A replica that was restored has its rows in a different order.</summary>
+    private readonly PriorityQueue<int, int> _ending;
+
+    /// <summary>The next node of that session that is not in <see cref="_ending"/> yet, or 0.</summary>
+    private int _nextEnding;
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, IApplySink sink, ByteWriter result)
     {
@@ -45,32 +47,13 @@ internal sealed partial class DataTree
 
     public bool ApplySessionEnd(in ApplyContext context, long session, IApplySink sink, int max)
     {
-        if (_ended == _endingCount)
-            BeginSessionEnd(NodeOwner.OfSession(session));
-        for (; _ended < _endingCount && max > 0; _ended++, max--)
-            Remove(context, _ending[_ended], ScratchPath(_ending[_ended]), sink);
-        return _ended == _endingCount;
-    }
-
-    private void BeginSessionEnd(long owner)
-    {
-        int count = _owned.Count(owner);
-        _endingCount = count;
-        _ended = 0;
-        if (_ending.Length < count)
-            _ending = new int[Math.Max(count, _ending.Length * 2)];
-        var nodes = _ending.AsSpan(0, count);
-        bool sorted = true;
-        int at = 0;
-        for (int node = _owned.First(owner); node != 0; node = _owned.Next(node))
-        {
-            sorted = sorted && (at == 0 || CompareAge(nodes[at - 1], node) < 0);
-            nodes[at++] = node;
-        }
-
-        // A replica that was restored from a snapshot has its rows in a different order.
-        if (!sorted)
-            nodes.Sort(_byAge);
+        if (_ending.Count == 0)
+            _nextEnding = FirstEphemeral(session);
+        for (; _nextEnding != 0 && max > 0; _nextEnding = NextEphemeral(_nextEnding), max--)
+            _ending.Enqueue(_nextEnding, _nextEnding);
+        for (; max > 0 && _ending.TryDequeue(out int node, out _); max--)
+            Remove(context, node, ScratchPath(node), sink);
+        return _ending.Count == 0;
     }
 
     private void ApplyOne(in ApplyContext context, TreeOp op, ref ByteReader r, IApplySink sink, ByteWriter? output)
@@ -104,6 +87,7 @@ internal sealed partial class DataTree
         var path = r.Sized();
         var data = SubRequest.ReadData(ref r, out bool isNull);
         var acl = r.Sized();
+        Meter.Spend(AccessWorkPerByte * acl.Length);
         long owner = r.Int64();
         int cversion = r.Int32();
         int parent = Existing(TreePaths.Parent(path));
@@ -162,6 +146,7 @@ internal sealed partial class DataTree
     {
         int node = Existing(r.Sized());
         var acl = r.Sized();
+        Meter.Spend(AccessWorkPerByte * acl.Length);
         int aversion = r.Int32();
 
         sink.Changing(node);
@@ -228,6 +213,8 @@ internal sealed partial class DataTree
         int age = _rows[x].Czxid.CompareTo(_rows[y].Czxid);
         if (age != 0 || x == y)
             return age;
+        if (_rows[x].Parent == _rows[y].Parent)
+            return Name(x).SequenceCompareTo(Name(y));
         _comparedPath.Clear();
         WritePath(x, _comparedPath);
         return _comparedPath.Written.SequenceCompareTo(ScratchPath(y));

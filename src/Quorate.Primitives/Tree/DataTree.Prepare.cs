@@ -10,6 +10,9 @@ internal sealed partial class DataTree
     private readonly ByteWriter _acl = new();
     private readonly ByteWriter _finalPath = new();
     private readonly ByteWriter _owner = new();
+    private readonly HashedOffsets _aclEntries = new();
+    private readonly IdentitySet _requester = new();
+    private bool _isRequesterLoaded;
 
     public int PendingCount => _pending.Count;
 
@@ -34,6 +37,7 @@ internal sealed partial class DataTree
             requester.Identities = Identities.Of(context.Key);
             requester.Source = IdentitySource.ClientSignature;
         }
+        _isRequesterLoaded = false;
         var op = (TreeOp)r.Byte();
         int error =
             r.Failed ? TreeError.Marshalling
@@ -52,19 +56,18 @@ internal sealed partial class DataTree
         TreeTransactions.Error(transaction, op, error);
     }
 
-    public void PrepareSessionEnd(long sequence, long session) => PrepareSessionEnd(sequence, session, int.MaxValue);
+    public void PrepareSessionEnd(long sequence, long session) => TryPrepareSessionEnd(sequence, session, long.MaxValue);
 
-    private int _preparedTo; // the next owned node of a session whose end is being prepared, or 0
-
-    public bool PrepareSessionEnd(long sequence, long session, int max)
+    public bool TryPrepareSessionEnd(long sequence, long session, long maxWork)
     {
-        int node = _preparedTo == 0 ? _owned.First(NodeOwner.OfSession(session)) : _preparedTo;
-        for (; node != 0 && max > 0; node = _owned.Next(node), max--)
+        long began = Meter.Total;
+        for (int node = FirstEphemeral(session); node != 0 && Meter.Total - began <= maxWork; node = _owned.Next(node))
             EndOwned(ScratchPath(node), _rows[node].PathHash, session);
-        _preparedTo = node;
-        if (node != 0)
-            return false;
-        for (int entry = _pending.FirstOwned(NodeOwner.OfSession(session)); entry != 0; entry = _pending.NextOwned(entry))
+        for (
+            int entry = _pending.FirstOwned(NodeOwner.OfSession(session));
+            entry != 0 && Meter.Total - began <= maxWork;
+            entry = _pending.NextOwned(entry)
+        )
         {
             ref readonly var facts = ref _pending.Facts(entry);
             if (!facts.Exists || facts.Owner != NodeOwner.OfSession(session))
@@ -73,17 +76,17 @@ internal sealed partial class DataTree
             _owner.Bytes(_pending.Path(entry));
             EndOwned(_owner.Written, _pending.Hash(entry), session);
         }
-        _pending.Commit(sequence);
-        return true;
+        bool isComplete = Meter.Total - began <= maxWork;
+        if (isComplete)
+            _pending.Commit(sequence);
+        else
+            _pending.Rollback();
+        return isComplete;
     }
 
     public void ReleasePending(long sequence) => _pending.Release(sequence);
 
-    public void ResetPending()
-    {
-        _pending.Clear();
-        _preparedTo = 0;
-    }
+    public void ResetPending() => _pending.Clear();
 
     /// <summary>Only a leader may refuse. Without one, every member prepares the request and must get the same result.</summary>
     private bool IsRefusedForDisk(in Requester requester, TreeOp op, int bytes) =>
@@ -176,7 +179,7 @@ internal sealed partial class DataTree
         var parentPath = TreePaths.Parent(sub.Path);
         if (!TryLookUp(parentPath, out ulong parentHash, out var parent))
             return TreeError.NoNode;
-        if (!Allows(parent.Access, TreePerms.Create, requester.Identities, requester.Source))
+        if (!Allows(parent.Access, TreePerms.Create, requester))
             return TreeError.NoAuth;
 
         var path = sub.IsSequential ? WithSuffix(sub.Path, parent.Cversion) : sub.Path;
@@ -214,7 +217,28 @@ internal sealed partial class DataTree
     private bool Normalize(ReadOnlySpan<byte> requested, in Requester requester)
     {
         _acl.Clear();
-        return AccessRules.Normalize(requested, requester.Identities, requester.Source, _options, requester.MaxBytes, _acl, Meter);
+        bool isValid = AccessRules.Normalize(
+            requested,
+            requester.Identities,
+            requester.Source,
+            _options,
+            requester.MaxBytes,
+            _acl,
+            _aclEntries
+        );
+        Meter.Spend(AccessWorkPerByte * (long)(requested.Length + _acl.Length));
+        return isValid;
+    }
+
+    private bool Allows(int access, int perms, in Requester requester)
+    {
+        ref readonly var list = ref _access[access];
+        if (AllowsEveryone(list, perms))
+            return true;
+        if (!_isRequesterLoaded)
+            Load(_requester, requester.Identities, int.MaxValue, requester.Source);
+        _isRequesterLoaded = true;
+        return (_requester.PermsIn(list, requester.Identities, Meter) & perms) != 0;
     }
 
     /// <summary>
@@ -256,7 +280,7 @@ internal sealed partial class DataTree
             return TreeError.BadArguments;
         if (!TryLookUp(TreePaths.Parent(path), out _, out var parent))
             return TreeError.NoNode;
-        if (!Allows(parent.Access, TreePerms.Delete, requester.Identities, requester.Source))
+        if (!Allows(parent.Access, TreePerms.Delete, requester))
             return TreeError.NoAuth;
         if (!TryLookUp(path, out ulong hash, out var node))
             return TreeError.NoNode;
@@ -365,7 +389,7 @@ internal sealed partial class DataTree
             path = TreePaths.Parent(path);
             if (!TryLookUp(path, out _, out node))
                 return false;
-            if (Allows(node.Access, TreePerms.Admin, requester.Identities, requester.Source))
+            if (Allows(node.Access, TreePerms.Admin, requester))
                 return true;
         }
         return false;
@@ -380,7 +404,7 @@ internal sealed partial class DataTree
             return TreeError.BadArguments;
         if (!TryLookUp(path, out hash, out node))
             return TreeError.NoNode;
-        return Allows(node.Access, perms, requester.Identities, requester.Source) ? 0 : TreeError.NoAuth;
+        return Allows(node.Access, perms, requester) ? 0 : TreeError.NoAuth;
     }
 
     /// <summary>Finds a node's state after all pending changes.</summary>

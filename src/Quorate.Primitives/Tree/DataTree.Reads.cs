@@ -6,6 +6,8 @@ namespace Quorate.Primitives.Tree;
 internal sealed partial class DataTree
 {
     private readonly Comparison<int> _byName;
+    private readonly IdentitySet _checked = new();
+    private long _identitySets;
     private int[] _scratchRows = new int[16];
     private byte[] _scratchPath = new byte[256];
 
@@ -68,10 +70,28 @@ internal sealed partial class DataTree
     /// <summary>Returns whether these identities (<see cref="Identities.Encode"/>) have any of the permissions.</summary>
     public bool Allows(int access, int perms, ReadOnlySpan<byte> identities) => Allows(access, perms, identities, MemberIdentitySource);
 
-    public bool Allows(int access, int perms, ReadOnlySpan<byte> identities, IdentitySource source) =>
-        (_access.WorldPerms(access) & perms) != 0
-        || _options.SkipAcl
-        || AccessRules.Allows(_access.BytesOf(access), perms, identities, source, Meter);
+    public bool Allows(int access, int perms, ReadOnlySpan<byte> identities, IdentitySource source)
+    {
+        ref readonly var list = ref _access[access];
+        if (AllowsEveryone(list, perms))
+            return true;
+        // Queries of the host call this too. They are not in a flight record, so they must not change the cost of later checks.
+        _checked.Load(identities, int.MaxValue, source, serial: 0);
+        return (_checked.PermsIn(list, identities, Meter) & perms) != 0;
+    }
+
+    public ref readonly AccessList ListOf(int access) => ref _access[access];
+
+    public bool AllowsEveryone(in AccessList list, int perms) => (list.WorldPerms & perms) != 0 || _options.SkipAcl;
+
+    /// <summary>Loads the first identities of a connection to this member into a set, for many checks.</summary>
+    public void Load(IdentitySet set, ReadOnlySpan<byte> identities, int count) => Load(set, identities, count, MemberIdentitySource);
+
+    private void Load(IdentitySet set, ReadOnlySpan<byte> identities, int count, IdentitySource source)
+    {
+        Meter.Spend(Work.Lookup + identities.Length);
+        set.Load(identities, count, source, ++_identitySets);
+    }
 
     private IdentitySource MemberIdentitySource => _options.IsByzantine ? IdentitySource.ByzantineMember : IdentitySource.Trusted;
 

@@ -18,12 +18,16 @@ internal sealed partial class DataTree
     /// <summary>Gets a value that indicates whether a snapshot is being installed. The tree cannot be read meanwhile.</summary>
     public bool IsRestoring { get; private set; }
 
+    private const int RestoredPerSlice = 4_096;
+
+    private IEnumerator<bool>? _finishing;
+
     public void BeginRestore()
     {
         while (_frozen.Count > 0)
             _frozen[^1].Abandon();
         ResetPending();
-        _endingCount = _ended = 0;
+        _ending.Clear();
         _buckets?.Clear();
         _restored.Clear();
         _rows.Clear();
@@ -36,6 +40,7 @@ internal sealed partial class DataTree
         _ephemerals = _pathAndDataBytes = _nameAndDataBytes = 0;
         _digest = 0;
         _restoreBegun = _restoreBad = false;
+        _finishing = null;
         IsRestoring = true;
     }
 
@@ -52,50 +57,84 @@ internal sealed partial class DataTree
         return !_restoreBad;
     }
 
+    public bool ContinueRestore() => _restored.Count == 0 && (_finishing ??= FinishRows().GetEnumerator()).MoveNext();
+
     public bool EndRestore()
     {
-        if (!(_restored.Count > 0 ? EndBuckets() : EndRows()))
+        while (ContinueRestore()) { }
+        _finishing = null;
+        if (_restored.Count > 0 ? !EndBuckets() : _restoreBad)
             return false;
         FindComputedNodes();
         IsRestoring = false;
         return true;
     }
 
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private bool EndRows()
+    /// <summary>Links, hashes and indexes the restored rows, and yields after each slice. A failure sets <see cref="_restoreBad"/>.</summary>
+    private IEnumerable<bool> FinishRows()
     {
-        if (_restoreBad || !_restoreBegun || _nodes != _restoreNodes || !_rows.IsCovered(Root) || IsFree(Root) || _rows[Root].Parent != 0)
-            return false;
-        for (int node = _rows.Limit - 1; node >= Root; node--)
+        _restoreBad |= !_restoreBegun || _nodes != _restoreNodes || !IsInUse(Root) || _rows[Root].Parent != 0;
+        for (int end = _rows.Limit; end > Root && !_restoreBad; end -= RestoredPerSlice)
         {
-            // In descending order, so that low numbers are reused first. A chunk without rows is not allocated.
-            if (_rows.IsCovered(node) && IsFree(node))
-                FreeRow(node);
+            FreeUnused(Math.Max(Root, end - RestoredPerSlice), end);
+            yield return true;
         }
-        for (int node = Root + 1; node < _rows.Limit; node++)
+        for (int first = Root + 1; first < _rows.Limit && !_restoreBad; first += RestoredPerSlice)
         {
-            if (!_rows.IsCovered(node) || IsFree(node))
-                continue;
-            int parent = _rows[node].Parent;
-            if (!_rows.IsCovered(parent) || IsFree(parent))
-                return false;
-            LinkChild(parent, node);
+            _restoreBad = !Link(first, Math.Min(_rows.Limit, first + RestoredPerSlice));
+            yield return true;
         }
-        if (!Index())
-            return false;
-        _index.Rebuild(_nodes, this);
+        var walk = (Node: Root, PathLength: 0, Reached: 0);
+        while (walk.Node != 0 && !_restoreBad)
+        {
+            walk = Hash(walk.Node, walk.PathLength, walk.Reached);
+            yield return true;
+        }
+        if (_restoreBad |= walk.Reached != _nodes)
+            yield break;
+        _index.Reserve(_nodes);
+        for (int first = Root; first < _rows.Limit; first += RestoredPerSlice)
+        {
+            _index.AddRange(first, Math.Min(_rows.Limit, first + RestoredPerSlice), this);
+            Meter.Spend(Work.Lookup * RestoredPerSlice);
+            yield return true;
+        }
         _access.EndRestore();
-        return _digest == _restoreDigest;
+        _restoreBad = _digest != _restoreDigest;
     }
 
-    /// <summary>Rebuilds hashes, digest, sizes and owners. Returns false if a row is unreachable from the root.</summary>
+    /// <summary>Frees rows in descending order, so that low numbers are reused first. A chunk without rows is not allocated.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private bool Index()
+    private void FreeUnused(int first, int end)
     {
-        int reached = 0;
-        int length = 0;
+        Meter.Spend(Work.Visit * (end - first));
+        for (int node = end - 1; node >= first; node--)
+            if (_rows.IsCovered(node) && IsFree(node))
+                FreeRow(node);
+    }
+
+    /// <summary>Makes rows the children of their parents. Returns false if one has none.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private bool Link(int first, int end)
+    {
+        Meter.Spend(Work.Lookup * (end - first));
+        for (int node = first; node < end; node++)
+        {
+            if (!IsInUse(node))
+                continue;
+            if (!IsInUse(_rows[node].Parent))
+                return false;
+            LinkChild(_rows[node].Parent, node);
+        }
+        return true;
+    }
+
+    /// <summary>Rebuilds the hashes, digest, sizes and owners of the next nodes in preorder, and returns where the walk continues.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private (int Node, int PathLength, int Reached) Hash(int node, int length, int reached)
+    {
         _rows[Root].PathHash = TreePaths.RootHash;
-        for (int node = Root; node != 0; )
+        for (long began = Meter.Total; node != 0 && Meter.Total - began < Work.Lookup * RestoredPerSlice; reached++)
         {
             ref var row = ref _rows[node];
             if (node != Root)
@@ -103,7 +142,7 @@ internal sealed partial class DataTree
                 row.PathHash = TreePaths.ChildHash(_rows[row.Parent].PathHash, Name(node));
                 length += row.NameLength + 1;
             }
-            reached++;
+            Meter.Spend(Work.Lookup + row.NameLength + row.StoredLength);
             _digest += DataFingerprint(node) + StatFingerprint(node);
             _pathAndDataBytes += Math.Max(1, length) + row.StoredLength;
             if (row.Side != 0 && _sides[row.Side].Owner is var owner && owner != NodeOwner.None)
@@ -117,7 +156,7 @@ internal sealed partial class DataTree
             }
             node = next;
         }
-        return reached == _nodes;
+        return (node, length, reached);
     }
 
     private bool RestoreFirst(ref ByteReader r)

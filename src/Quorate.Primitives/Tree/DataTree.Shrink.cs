@@ -18,7 +18,7 @@ internal sealed partial class DataTree
     private int FreeSides => _sides.Limit - 1 - _sideCount;
 
     /// <summary>A snapshot, a restore and the end of a session remember rows by their numbers from one turn to the next.</summary>
-    private bool MayRenumber => _frozen.Count == 0 && !IsRestoring && _preparedTo == 0 && _ended == _endingCount;
+    private bool MayRenumber => _frozen.Count == 0 && !IsRestoring && _ending.Count == 0;
 
     private bool Shrink()
     {
@@ -84,7 +84,7 @@ internal sealed partial class DataTree
             ref var side = ref _sides[row.Side];
             side.Node = to;
             if (side.Owner != NodeOwner.None)
-                _owned.Renumber(side.Owner, to);
+                _owned.Renumber(side.Owner, from, to);
             for (int child = side.FirstChild; child != 0; child = _rows[child].Next, children++)
                 _rows[child].Parent = to;
         }

@@ -48,7 +48,7 @@ internal sealed partial class DataTree : IEncodedRows
 
     public void AbandonSnapshot() => _snapshot?.Abandon();
 
-    bool IEncodedRows.IsInUse(int row) => _rows.IsCovered(row) && _rows[row].Access != NodeRow.FreeMark;
+    public bool IsInUse(int row) => _rows.IsCovered(row) && _rows[row].Access != NodeRow.FreeMark;
 
     /// <summary>Called before every change or deletion of a row.</summary>
     private void BeforeChange(int node)

@@ -7,26 +7,35 @@ internal sealed partial class DataTree
 {
     public bool HasAgingData => _owned.FirstTtl != 0 || (_owned.FirstContainer != 0 && _options.ContainerMaxNeverUsedMillis > 0);
 
-    public void CollectSweep(ExpiryTest hasExpired, int max, List<byte[]> requests)
+    public bool CollectSweep(ExpiryTest hasExpired, int max, List<byte[]> requests, bool continues = false)
     {
-        int end = requests.Count + max;
-        Collect(_owned.FirstContainer, hasExpired, end, requests);
-        Collect(_owned.FirstTtl, hasExpired, end, requests);
-    }
-
-    private void Collect(int node, ExpiryTest hasExpired, int end, List<byte[]> requests)
-    {
-        for (; node != 0 && requests.Count < end; node = _owned.Next(node))
+        if (!continues)
+            _owned.BeginSweep();
+        long began = Meter.Total;
+        for (int end = requests.Count + max; requests.Count < end && _owned.NextToSweep() is not 0 and var node; )
         {
             Meter.Spend(Work.Lookup);
-            ref var side = ref _sides[_rows[node].Side];
-            long? ttl = side.Children > 0 ? null : _options.TimeToLiveOf(side.Owner, side.Cversion);
-            if (ttl is null || (ttl > 0 && !hasExpired(side.Mzxid, side.Mtime, ttl.Value)))
-                continue;
-            var w = new ByteWriter(64);
-            TreeRequests.Begin(w, Identities.Encode([]));
-            TreeRequests.DeleteContainer(w, ScratchPath(node));
-            requests.Add(w.Written.ToArray());
+            if (IsDue(node, hasExpired))
+                requests.Add(DeletionOf(node));
+            if (Meter.Total - began > Meter.Slice / 4) // preparing a deletion costs more than collecting it
+                return true;
         }
+        return false;
+    }
+
+    private bool IsDue(int node, ExpiryTest hasExpired)
+    {
+        ref var side = ref _sides[_rows[node].Side];
+        long? ttl = side.Children > 0 ? null : _options.TimeToLiveOf(side.Owner, side.Cversion);
+        return ttl is not null && (ttl <= 0 || hasExpired(side.Mzxid, side.Mtime, ttl.Value));
+    }
+
+    private byte[] DeletionOf(int node)
+    {
+        Meter.Spend(Work.Request);
+        var w = new ByteWriter(64);
+        TreeRequests.Begin(w, Identities.Encode([]));
+        TreeRequests.DeleteContainer(w, ScratchPath(node));
+        return w.Written.ToArray();
     }
 }

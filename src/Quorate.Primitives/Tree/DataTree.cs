@@ -8,6 +8,9 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
 {
     private const int Root = 1;
 
+    /// <summary>The work of parsing, sorting and indexing an access list.</summary>
+    private const int AccessWorkPerByte = 4;
+
     private readonly TreeOptions _configured;
     private readonly IEventLog? _log;
     private TreeOptions _options;
@@ -36,7 +39,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         _index = new HashIndex<NodeRow>(_rows);
         _owned = new OwnedLists(_sides, _rows);
         _pending = new PendingChanges(_access, _quotas);
-        _byAge = CompareAge;
+        _ending = new(Comparer<int>.Create(CompareAge));
         _byName = (x, y) => Name(x).SequenceCompareTo(Name(y));
         _byPath = ComparePaths;
         InsertInitialNodes();

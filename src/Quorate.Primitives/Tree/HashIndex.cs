@@ -69,15 +69,27 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
     }
 
     /// <summary>Indexes all rows that are in use, in a table of the final size. Growing it would visit each row at random again.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)] // it runs once, at startup
     public void Rebuild(int count, IEncodedRows table)
+    {
+        Reserve(count);
+        AddRange(1, rows.Limit, table);
+    }
+
+    /// <summary>Empties the index, and gives it the final size for a number of rows.</summary>
+    public void Reserve(int count)
     {
         int slots = FirstSlots;
         while (IsCrowded(count, slots))
             slots = checked(slots * 2);
         _now = new Table(slots);
         _old = Table.None;
-        for (int row = 1; row < rows.Limit; row++)
+    }
+
+    /// <summary>Indexes the rows of a range that are in use, after <see cref="Reserve"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)] // it runs once, at startup
+    public void AddRange(int first, int end, IEncodedRows table)
+    {
+        for (int row = first; row < end; row++)
             if (table.IsInUse(row))
                 _now.Add(rows[row].Hash, row);
     }

@@ -51,11 +51,19 @@ internal static class Identities
     /// <summary>Returns a copy with a pair appended, or the same blob if it has the pair or is full.</summary>
     public static byte[] With(byte[] blob, string scheme, string id)
     {
-        var pairs = new List<(string Scheme, string Id)>();
+        byte[] pair = Encode([(scheme, id)]);
+        var added = IdentityReader.At(pair, sizeof(ushort));
         for (var reader = Read(blob); reader.Next(); )
-            pairs.Add((Encoding.UTF8.GetString(reader.Scheme), Encoding.UTF8.GetString(reader.Id)));
-        return pairs.Contains((scheme, id)) || pairs.Count >= MaxPairs ? blob : Encode([.. pairs, (scheme, id)]);
+            if (reader.Id.SequenceEqual(added.Id) && reader.Scheme.SequenceEqual(added.Scheme))
+                return blob;
+        if (CountOf(blob) >= MaxPairs)
+            return blob;
+        byte[] longer = [.. blob, .. pair.AsSpan(sizeof(ushort))];
+        BinaryPrimitives.WriteUInt16LittleEndian(longer, (ushort)(CountOf(blob) + 1));
+        return longer;
     }
+
+    public static ulong HashOf(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id) => Hash64.Of(id, Hash64.Of(scheme, 0));
 
     private static void Text(ByteWriter w, string text)
     {
@@ -79,11 +87,23 @@ internal ref struct IdentityReader
             return;
         _left = BinaryPrimitives.ReadUInt16LittleEndian(blob);
         _rest = blob[2..];
+        Position = 2;
     }
 
     public ReadOnlySpan<byte> Scheme { get; private set; }
 
     public ReadOnlySpan<byte> Id { get; private set; }
+
+    /// <summary>Gets the offset of the next pair.</summary>
+    public int Position { get; private set; }
+
+    /// <summary>Reads the pair at an offset.</summary>
+    public static IdentityReader At(ReadOnlySpan<byte> blob, int offset)
+    {
+        var pair = new IdentityReader { _rest = blob[offset..], _left = 1 };
+        pair.Next();
+        return pair;
+    }
 
     public bool Next()
     {
@@ -105,6 +125,7 @@ internal ref struct IdentityReader
             return false;
         text = _rest.Slice(2, n);
         _rest = _rest[(2 + n)..];
+        Position += 2 + n;
         return true;
     }
 }

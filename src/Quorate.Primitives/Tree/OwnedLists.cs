@@ -9,6 +9,10 @@ internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow>
     private Ends _containers;
     private Ends _ttls;
 
+    // The next node of the sweep, which stays valid while nodes change, and whether the TTL nodes have yet to follow.
+    private int _swept;
+    private bool _sweepsContainers;
+
     public int Sessions => _sessions.Count;
 
     public int FirstContainer => _containers.First;
@@ -20,6 +24,19 @@ internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow>
     public int Count(long session) => _sessions.TryGetValue(session, out var ends) ? ends.Count : 0;
 
     public int Next(int node) => sides[rows[node].Side].OwnedNext;
+
+    public void BeginSweep() => (_swept, _sweepsContainers) = (FirstContainer, true);
+
+    /// <summary>Returns the next container, then the next TTL node, and finally 0.</summary>
+    public int NextToSweep()
+    {
+        if (_swept == 0 && _sweepsContainers)
+            (_swept, _sweepsContainers) = (FirstTtl, false);
+        int node = _swept;
+        if (node != 0)
+            _swept = Next(node);
+        return node;
+    }
 
     /// <summary>Appends the node, so that a list is in the order of creation.</summary>
     public void Add(long owner, int side, int node)
@@ -38,6 +55,8 @@ internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow>
 
     public void Remove(long owner, int node)
     {
+        if (node == _swept)
+            _swept = Next(node);
         var ends = EndsOf(owner);
         ref var side = ref sides[rows[node].Side];
         if (side.OwnedPrevious != 0)
@@ -53,8 +72,10 @@ internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow>
     }
 
     /// <summary>Links a node that got another row number, at the same place in its list.</summary>
-    public void Renumber(long owner, int node)
+    public void Renumber(long owner, int before, int node)
     {
+        if (before == _swept)
+            _swept = node;
         var ends = EndsOf(owner);
         ref var side = ref sides[rows[node].Side];
         if (side.OwnedPrevious != 0)
@@ -72,6 +93,7 @@ internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow>
     {
         _sessions.Clear();
         _containers = _ttls = default;
+        _swept = 0;
     }
 
     private Ends EndsOf(long owner) =>

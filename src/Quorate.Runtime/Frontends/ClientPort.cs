@@ -23,6 +23,8 @@ internal sealed class ClientPort(IFrontend first, ISessions sessions, params (by
         return newcomer;
     }
 
+    public bool IsCongested => first.IsCongested;
+
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) => first.Event(type, path, zxid, access);
 
     public void Changing(int row) => first.Changing(row);

@@ -4,7 +4,7 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Frontends;
 
 /// <summary>
-/// The resources that all clients of a member share across frontends: memory for unread output, the work budget of a turn, connection
+/// The resources that all clients of a member share across frontends: memory for unread output, the queues for a turn, connection
 /// counts per address, and the log of disconnects. Its owner polls it once per turn.
 /// </summary>
 internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog, TurnMeter meter)
@@ -22,8 +22,8 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog, 
     internal ServingLimits Limits { get; } = limits;
     internal TurnMeter Meter => meter;
     internal DisconnectLog Disconnects { get; } = new(eventLog);
-    internal OutputBacklog Backlog { get; } = new(limits);
-    internal TurnBudget Turns { get; } = new(limits);
+    internal OutputBacklog Backlog { get; } = new(limits, meter);
+    internal TurnQueues Turns { get; } = new(meter);
     internal ClientMemory Memory { get; } = new(limits.Memory);
     internal SpareBuffers PieceBuffers { get; } = new();
     internal long Turn { get; private set; }
@@ -54,6 +54,7 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog, 
     /// <summary>Admits a new client. Returns false if its address has too many connections, or the member has no memory for it.</summary>
     internal bool Admit(IAdmittedClient client)
     {
+        meter.Spend(Work.Connection);
         int others = _byAddress.GetValueOrDefault(client.Address);
         if (IsCounted(client) && others >= Limits.MaxClientCnxns)
         {
@@ -98,7 +99,7 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog, 
         Now = now.Micros;
         ResumeAfterProof();
         Backlog.Poll(now);
-        Turns.Poll();
+        Turns.Poll(now.Micros);
         if (_hasYielded)
             ResumeWriters();
         Turn++;

@@ -128,13 +128,14 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
         return false;
     }
 
-    protected override bool MayOpen(int opened) => opened < MinOpensPerTurn || (opened < MaxOpensPerTurn && !_shares.Turns.IsOver);
+    protected override bool MayOpen(int opened) =>
+        opened < MinOpensPerTurn || (opened < MaxOpensPerTurn && _shares.Turns.MayHandle(wasResumed: false));
 
     protected override void OnWork() => Activate();
 
     protected override void OnOpen(int id, ReadOnlySpan<byte> first)
     {
-        _shares.Turns.Spend(ClientMemory.ConnectionBytes);
+        _shares.Meter.Spend(Work.Connection);
         if (_port.Route(first) is not { } frontend)
         {
             Disconnect(Severity.Warning, ClosingReasons.NotQuorate, ": it opened a channel with " + ClientAddress.DescribeBytes(first));

@@ -2,7 +2,8 @@ namespace Quorate.Runtime.Frontends;
 
 /// <summary>
 /// Limits the output that clients have not read (sessions.md §7.2). Responses are produced only while there is capacity, so a slow reader
-/// is served slowly and costs little memory. Watch events, and old state that a long response needs, cannot wait. A client is disconnected
+/// is served slowly and costs little memory. Late watch events, and old state that a long response needs, are kept for it.
+/// A client is disconnected
 /// in three cases:
 /// <code>
 /// 1. It reads nothing for its whole session timeout. A ZooKeeper client must also have sent nothing.
@@ -10,7 +11,7 @@ namespace Quorate.Runtime.Frontends;
 /// 3. All clients together exceed ServingLimits.MaxUnsentMemberBytes, and this client has been stalled the longest.
 /// </code>
 /// </summary>
-internal sealed class OutputBacklog(ServingLimits options)
+internal sealed class OutputBacklog(ServingLimits options, TurnMeter meter)
 {
     // Long lists are checked less often. Checking one client costs about a tenth of its share of the interval.
     private const int MicrosEach = 1;
@@ -19,11 +20,14 @@ internal sealed class OutputBacklog(ServingLimits options)
     /// <summary>One connection may fill this fraction of the free capacity, so that stalled clients leave some for the others.</summary>
     private const int Share = 8;
 
+    /// <summary>The late events that a client with no unread output gets at once, unless very many clients wait.</summary>
+    private const int MinEventBytes = 16 * 1024;
+
     private readonly List<PacedConnection> _clients = [];
     private readonly long _maxBytes = Math.Min(options.MaxUnsentMemberBytes, options.Memory.Output);
     private long _nextCheck;
+    private long _workAtCheck;
     private long _readAheadWake = Instant.Never;
-    private long _written;
 
     /// <summary>Gets the unread bytes up to which a connection still gets new responses.</summary>
     public long CapacityPerConnection { get; private set; } = options.MaxAheadBytes;
@@ -32,23 +36,27 @@ internal sealed class OutputBacklog(ServingLimits options)
     public long Bytes { get; private set; }
 
     /// <summary>Gets the time at which waiting clients must be checked again.</summary>
-    public long NextWake =>
-        IsFlooded ? 0
-        : _clients.Count > ManyClients ? _nextCheck
-        : _readAheadWake;
+    public long NextWake => _clients.Count > ManyClients ? _nextCheck : _readAheadWake;
 
     /// <summary>
-    /// Gets a value indicating whether this turn has written as much as all clients together may leave unread. One change can be due to
-    /// thousands of connections, each of which has room for it; what can wait is then written in later turns.
+    /// Gets the unread bytes up to which a connection still gets events. One change can be due to every client, so events leave memory
+    /// free, and cannot cause a client that reads them to be disconnected.
     /// </summary>
-    public bool IsFlooded => _written > FloodBytes;
+    public long EventCapacity
+    {
+        get
+        {
+            long written = meter.Total - _workAtCheck; // at most: each byte costs a unit
+            long least = Math.Min(MinEventBytes, _maxBytes / 4 / Math.Max(1, _clients.Count));
+            return Math.Min(Math.Max((_maxBytes / 2 - Bytes - written) / Share, least), options.MaxAheadBytes);
+        }
+    }
 
-    /// <summary>Gets a value indicating whether this turn has no memory left even for events that cannot wait.</summary>
-    public bool IsOverrun => _written > 2 * FloodBytes;
+    /// <summary>Gets or sets the memory of late events, which their clients share.</summary>
+    public long SharedBytes { get; set; }
 
-    private long FloodBytes => Math.Max(_maxBytes, 2L * Limits.TurnBytes);
-
-    public void Wrote(int bytes) => _written += bytes;
+    /// <summary>Gets the bytes by which a client may fall behind for lack of turns, before applying waits for its events.</summary>
+    public long MaxLagBytes => Math.Min(Math.Min(_maxBytes, options.MaxUnsentBytes) / 4, 2L * Limits.MaxEntryBytes);
 
     /// <summary>Starts tracking a client that has output.</summary>
     public void Add(PacedConnection client)
@@ -61,13 +69,14 @@ internal sealed class OutputBacklog(ServingLimits options)
 
     public void Poll(Instant now)
     {
-        _written = 0;
-        if (_clients.Count == 0 || (_clients.Count > ManyClients && now.Micros < _nextCheck))
+        if (_clients.Count > ManyClients && now.Micros < _nextCheck)
             return;
+        _workAtCheck = meter.Total;
         _nextCheck = now.Micros + ((long)_clients.Count * MicrosEach);
         _readAheadWake = Instant.Never;
         long total = 0;
         int kept = 0;
+        meter.Spend((long)Work.Visit * _clients.Count);
         for (int i = 0; i < _clients.Count; i++)
         {
             var client = _clients[i];
@@ -82,31 +91,23 @@ internal sealed class OutputBacklog(ServingLimits options)
             _clients[kept++] = client;
         }
         _clients.RemoveRange(kept, _clients.Count - kept);
-        Bytes = total;
-        CapacityPerConnection = Math.Clamp((_maxBytes - total) / Share, 0, options.MaxAheadBytes);
-        while (total > _maxBytes && LongestStalled() is { } client)
-        {
-            total -= client.UnreadBytes;
-            client.Disconnect(Severity.Warning, ClosingReasons.MemberBacklog);
-        }
+        Bytes = total + SharedBytes;
+        CapacityPerConnection = Math.Clamp((_maxBytes - Bytes) / Share, 0, options.MaxAheadBytes);
+        if (Bytes > _maxBytes)
+            DisconnectStalled(total);
     }
 
     /// <summary>
-    /// Finds the client that has been stalled the longest, preferring the larger backlog. Returns <see langword="null"/> if no output is
-    /// left from earlier turns.
+    /// Disconnects the clients that have been stalled the longest, preferring the larger backlog, until the rest fits. Only those with
+    /// output from earlier turns count as stalled.
     /// </summary>
-    private PacedConnection? LongestStalled()
+    private void DisconnectStalled(long unshared)
     {
-        PacedConnection? longest = null;
-        foreach (var client in _clients)
+        var stalled = _clients.Where(static c => c.LeftBytes > 0).OrderBy(static c => c.ReadAt).ThenByDescending(static c => c.UnreadBytes);
+        foreach (var client in stalled.TakeWhile(_ => unshared + SharedBytes > _maxBytes))
         {
-            if (client.LeftBytes == 0)
-                continue;
-            if (longest is null || client.ReadAt < longest.ReadAt)
-                longest = client;
-            else if (client.ReadAt == longest.ReadAt && client.UnreadBytes > longest.UnreadBytes)
-                longest = client;
+            unshared -= client.UnreadBytes;
+            client.Disconnect(Severity.Warning, ClosingReasons.MemberBacklog);
         }
-        return longest;
     }
 }

@@ -47,7 +47,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         /// <summary>The client has not read enough of its answers.</summary>
         Output = 16,
 
-        /// <summary>The work budget of the turn is used up.</summary>
+        /// <summary>It waits for a turn, and has sent so much that its pings are no longer looked for.</summary>
         Turn = 32,
 
         /// <summary>The member does not know yet whether it may serve.</summary>
@@ -58,7 +58,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     }
 
     /// <summary>The estimated cost of a connection's first turn.</summary>
-    private const int UnknownCost = 64 * 1024;
+    private const int UnknownWork = 32 * 1024;
 
     private const int LargeRequestBytes = 16 * 1024;
 
@@ -77,9 +77,11 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     private protected int _left;
     private protected bool _turnGranted;
     private long _turn = -1;
-    private int _estimatedCost = UnknownCost;
+    private long _flushedInTurn = -1;
+    private long _expectedWork = UnknownWork;
+    private long _workBegan;
     private int _unread;
-    private bool _inTurns;
+    private bool _waitsToCatchUp;
     private bool _waitsToSend;
     private bool _waitsForProof;
 
@@ -117,6 +119,12 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
 
     // ---- Frontend hooks
 
+    /// <summary>Gets whether its late events keep growing towards the limit of what is kept for it.</summary>
+    internal virtual bool IsFallingBehind => false;
+
+    /// <summary>Gets the size of its late events, whose memory all clients share.</summary>
+    private protected virtual long LateEventBytes => 0;
+
     /// <summary>Gets whether output was deferred. <see cref="CatchUp"/> is called when the client has read enough.</summary>
     private protected virtual bool IsBehind => false;
 
@@ -141,10 +149,8 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Gets the size of the requests that were set aside while <see cref="IsReadingAhead"/>.</summary>
     private protected virtual int ReadAheadBytes => 0;
 
-    private protected virtual void CatchUp() { }
-
-    /// <summary>Continues a long response that <see cref="ScheduleLongResponse"/> scheduled, and returns its cost.</summary>
-    private protected virtual int ContinueLongResponse() => 0;
+    /// <summary>Writes deferred output while <see cref="MayCatchUp"/> allows it.</summary>
+    private protected abstract void CatchUp();
 
     /// <summary>Notifies the frontend that the connection has ended, for any reason.</summary>
     private protected abstract void OnLeft();
@@ -242,6 +248,8 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         _unhandled = bytes;
         if (_stage != Stage.Gone && !_shares.Memory.HoldInput(ref _input, bytes + ParkedBytes + ReadAheadBytes))
             Disconnect(Severity.Warning, Memory.ClientMemory.InputFull);
+        if (WaitsForTurn && bytes > Memory.ClientMemory.ModestBytes)
+            Pause(Hold.Turn);
         if (_hold == Hold.None && _stage != Stage.Gone)
             _connection.Reading = true; // see EndResuming
     }
@@ -258,29 +266,74 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         return isArriving;
     }
 
-    /// <summary>Gives the waiting connection its turn. Returns its estimated cost.</summary>
-    internal int GrantTurn()
+    /// <summary>Gets whether the next request waits for the meter, or for an entry that is being applied.</summary>
+    private protected bool WaitsForTurn { get; private set; }
+
+    /// <summary>Gives the waiting connection its turn. Returns the work that it is expected to cause.</summary>
+    internal long GrantTurn()
     {
         if (_stage == Stage.Gone)
             return 0;
         _turnGranted = true;
+        WaitsForTurn = false;
         Release(Hold.Turn);
-        return _estimatedCost;
+        _connection.Again();
+        return _expectedWork;
     }
 
-    /// <summary>Produces the next slice of a long response, and returns its cost.</summary>
-    internal int TakeLongTurn()
+    internal bool TryResumeAfterApply()
     {
-        _inTurns = false;
-        return _stage == Stage.Gone ? 0 : ContinueLongResponse();
+        if (_stage != Stage.Gone && _sessions.IsApplying)
+            return false;
+        GrantTurn();
+        return true;
     }
 
-    private protected void ScheduleLongResponse()
+    /// <summary>Keeps the session alive while the member makes it wait, so that the meter never advances an expiry.</summary>
+    internal void RenewWhileWaiting()
     {
-        if (_inTurns)
+        if (_stage == Stage.Open)
+            KeepAlive();
+    }
+
+    /// <summary>Ends a call of <see cref="OnBytes"/>, and sends its output.</summary>
+    private protected void EndInput()
+    {
+        if (_turnRequests > 0)
+            _expectedWork = _shares.Meter.Total - _workBegan;
+        _turnGranted = false;
+        Flush();
+    }
+
+    /// <summary>Writes the next slice of the deferred output.</summary>
+    internal void TakeLateTurn()
+    {
+        _waitsToCatchUp = false;
+        if (_stage == Stage.Gone)
             return;
-        _inTurns = true;
-        _shares.Turns.EnqueueLongResponse(this);
+        BeginTurn();
+        CatchUp();
+        Flush();
+        // A send that completes at once does not wake the event loop.
+        if (_turnBytes > 0 && IsBehind)
+            ScheduleCatchUp();
+    }
+
+    internal void ScheduleCatchUp()
+    {
+        _shares.Backlog.Add(this);
+        if (!_waitsToCatchUp)
+            _shares.Turns.AwaitCatchUp(this);
+        _waitsToCatchUp = true;
+    }
+
+    /// <summary>Determines whether deferred output may continue in this turn. Otherwise, it is continued in a later one.</summary>
+    internal bool MayCatchUp()
+    {
+        if (_turnBytes < _shares.Limits.TurnReplyBytes && _shares.Meter.MayStep(TurnActivity.CatchingUp))
+            return true;
+        ScheduleCatchUp();
+        return false;
     }
 
     private protected void BeginTurn()
@@ -289,8 +342,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
             return;
         _earlierServedTurn = ServedTurn;
         _turn = _shares.Turn;
-        if (_turnBytes > 0)
-            _estimatedCost = _turnBytes;
+
         _turnRequests = _turnBytes = 0;
         TrackReadProgress();
     }
@@ -299,8 +351,6 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     {
         _turnBytes += bytes;
         _shares.Meter.Spend(Work.Lookup + bytes);
-        _shares.Backlog.Wrote(bytes);
-        _shares.Turns.Spend(bytes + TurnBudget.RequestBytes);
     }
 
     private bool BudgetUsed => _turnRequests >= _shares.Limits.TurnRequests || _turnBytes >= _shares.Limits.TurnReplyBytes;
@@ -308,21 +358,39 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Determines whether another request may be handled now. If not, the connection is resumed later.</summary>
     private protected virtual bool MayContinue()
     {
+        if (WaitsForTurn || !MayAnswerPing())
+            return false;
+        if (!_sessions.IsApplying && _shares.Turns.MayHandle(_turnGranted))
+            return true;
+        WaitForTurn();
+        return false;
+    }
+
+    /// <summary>Checks the connection's own limits, which also apply to the requests that never wait for the meter.</summary>
+    private protected bool MayAnswerPing()
+    {
         if (BudgetUsed)
             _connection.Again();
-        else if (!HasUrgentCapacity)
+        else if (HasUrgentCapacity)
+            return true;
+        else
         {
             Pause(Hold.Output);
             _shares.Backlog.Add(this);
         }
-        else if (_turnGranted || !_shares.Turns.IsOver)
-            return true;
-        else if ((_hold & Hold.Turn) == 0)
-        {
-            Pause(Hold.Turn);
-            _shares.Turns.Enqueue(this);
-        }
         return false;
+    }
+
+    private void WaitForTurn()
+    {
+        if (WaitsForTurn)
+            return;
+        WaitsForTurn = true;
+        RenewWhileWaiting();
+        if (_sessions.IsApplying)
+            _shares.Turns.AwaitApply(this);
+        else
+            _shares.Turns.AwaitTurn(this, wasPassedOver: _turnGranted && _turnRequests == 0);
     }
 
     private protected void Pause(Hold reason)
@@ -346,6 +414,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Checks whether all requests must wait, and if so charges the input that stays unhandled.</summary>
     private protected bool MustWait(int inputBytes)
     {
+        _workBegan = _shares.Meter.Total;
         if (_isResuming)
             EndResuming();
         if (_sessions.IsSilent)
@@ -353,8 +422,8 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
             Pause(Hold.Proof);
             WaitForProof();
         }
-        else if (_sessions.IsApplying)
-            _connection.Again();
+        else if (_sessions.IsApplying && _stage != Stage.Open)
+            WaitForTurn();
         else
             return false;
         HoldInput(inputBytes);
@@ -376,7 +445,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
             return _stage == Stage.Gone;
         _waitsForProof = false;
         Release(Hold.Proof);
-        if (_waitsToSend)
+        if (_waitsToSend && _shares.Turns.MaySend(this))
             Send();
         return true;
     }
@@ -432,9 +501,12 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Gets whether there is capacity for output that overtakes the held responses.</summary>
     private protected bool HasUrgentCapacity => HasCapacityBeside(_connection.Unsent);
 
+    /// <summary>Gets the bytes of events that may still be written. One more event may exceed them.</summary>
+    internal long EventCapacity => _shares.Backlog.EventCapacity - Unsent;
+
     private int Unsent => _connection.Unsent + HeldBytes;
 
-    private bool HasCapacityBeside(int unsent) => unsent <= _shares.Backlog.CapacityPerConnection && !_shares.Backlog.IsFlooded;
+    private bool HasCapacityBeside(int unsent) => unsent <= _shares.Backlog.CapacityPerConnection;
 
     /// <summary>Checks that at most half of the capacity is in use. The margin makes the connection resume in large steps.</summary>
     private bool HasRead(int unsent) => unsent <= _shares.Backlog.CapacityPerConnection / 2;
@@ -448,7 +520,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
             return;
         if (_turn != _shares.Turn)
             TrackReadProgress();
-        long events = _left + BehindBytes;
+        long events = _left + BehindBytes + LateEventBytes;
         if (_left > 0 && now - Math.Max(ReadAt, _receivedAt) > StallTimeoutMicros)
         {
             long seconds = (now - ReadAt) / 1_000_000;
@@ -469,7 +541,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         else if (HasRead(_connection.Unsent))
         {
             if (IsBehind && HasRead(Unsent))
-                CatchUp();
+                ScheduleCatchUp();
             Release(Hold.Output);
         }
         UpdateReadAhead();
@@ -540,7 +612,8 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         _left = _unread = unread;
     }
 
-    private protected void Flush()
+    /// <param name="isUrgent">Whether the output has the answer to a ping, which never waits for the meter.</param>
+    private protected void Flush(bool isUrgent = false)
     {
         if (_input > 0 && _unhandled + ParkedBytes + ReadAheadBytes < _input)
             HoldInput(_unhandled); // parked requests were answered
@@ -550,13 +623,18 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
             ReadAt = _shares.Now;
         _unread = Unsent;
         _shares.Backlog.Add(this);
-        if (_waitsToSend)
-            return;
-        _waitsToSend = _sessions.IsSilent || !_shares.Turns.MaySend(this);
-        if (!_waitsToSend)
-            _connection.Flush();
-        else if (_sessions.IsSilent)
+        if (_sessions.IsSilent)
+        {
+            _waitsToSend = true;
             WaitForProof();
+            return;
+        }
+        if (isUrgent)
+            _shares.Meter.Spend(Work.Send);
+        else if (_flushedInTurn != _shares.Turn && (_waitsToSend = _waitsToSend || !_shares.Turns.MaySend(this)))
+            return;
+        _flushedInTurn = _shares.Turn;
+        _connection.Flush();
     }
 
     /// <summary>Sends output that was deferred to this turn.</summary>
@@ -571,5 +649,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         }
         _waitsToSend = false;
         _connection.Flush();
+        if (IsBehind)
+            ScheduleCatchUp();
     }
 }

@@ -28,9 +28,6 @@ internal class ServingLimits
     public int TurnRequests { get; init; } = Limits.TurnRequests;
     public int TurnReplyBytes { get; init; } = Limits.TurnReplyBytes;
 
-    /// <summary>Gets the total bytes of requests and responses that one turn handles.</summary>
-    public int TurnBytes { get; init; } = Limits.TurnBytes;
-
     public Memory.MemoryLimits Memory { get; init; } = Runtime.Memory.MemoryLimits.Unlimited;
 
     internal int SmallestTimeout => MinSessionTimeoutMillis < 0 ? 2 * TickTimeMillis : MinSessionTimeoutMillis;

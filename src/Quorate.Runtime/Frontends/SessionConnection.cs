@@ -175,7 +175,7 @@ internal interface ISessions
     bool HasWindowFor(int bytes) => WindowOpen;
 
     /// <summary>
-    /// Gets a value indicating whether an entry is partly applied, because ending a session can take several turns. No request is handled
+    /// Gets a value indicating whether an entry is partly applied, because ending a session can take several turns. Only pings are answered
     /// meanwhile.
     /// </summary>
     bool IsApplying => false;
@@ -265,6 +265,12 @@ internal interface IFrontend : IApplySink
     /// it has no timeout of its own for them.
     /// </summary>
     int HeadBytes => 0;
+
+    /// <summary>
+    /// Gets a value indicating whether applying must pause, because the member produces events faster than it has turns to write them
+    /// (turns.md §6). A client that reads slowly never causes that.
+    /// </summary>
+    bool IsCongested => false;
 
     /// <summary>Disconnects all clients, including those without a session.</summary>
     void DisconnectAll(string reason);

@@ -31,8 +31,6 @@ internal sealed class ClientMemory(MemoryLimits limits)
 
     public const string InputFull = "this member's memory for incoming requests is used up: send less at once, or raise clientMemoryBudget";
 
-    public const string OutputFull = "this member's memory for events and responses is used up: raise clientMemoryBudget";
-
     public const string ConnectionsFull = "this member's memory for connections is used up: close some, or raise clientMemoryBudget";
 
     /// <summary>Bytes of watches, follows and subscriptions.</summary>

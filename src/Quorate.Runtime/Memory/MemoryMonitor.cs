@@ -19,6 +19,9 @@ internal sealed class MemoryMonitor(Member member)
 
     // Above the budget, each turn runs one more step of compaction for so many bytes of growth, up to a limit.
     private const int GrowthPerStep = 64 * 1024;
+
+    /// <summary>The work of one step of compaction, which visits a fixed number of rows or moves a fixed number of bytes.</summary>
+    private const int CompactionWork = 64 * 1024;
     private const int MaxSteps = 32;
 
     private readonly ReplayLimit _replay = new(member.Options.Memory, member.RootPartition, member.Groups);
@@ -165,7 +168,7 @@ internal sealed class MemoryMonitor(Member member)
         var use = Measure();
         _isCompacting |= use.Held > Limits.Data / 2;
         long steps = use.Held > Limits.Data ? Math.Clamp((use.Held - _held) / GrowthPerStep, 1, MaxSteps) : 1;
-        for (_held = use.Held; steps > 0 && _isCompacting; steps--)
+        for (_held = use.Held; steps > 0 && _isCompacting && member.Meter.TrySpend(TurnActivity.Upkeep, CompactionWork); steps--)
             _isCompacting = Compact();
         use = _replay.Check(use);
         var before = Level;

@@ -13,25 +13,21 @@ internal interface IApplyObserver
 }
 
 /// <summary>
-/// Applies decided entries to the state, in order and within a budget per turn. Entries that are no longer in memory are read in the
+/// Applies decided entries to the state, in order and as far as the meter allows. Entries that are no longer in memory are read in the
 /// background, so that a turn never waits for the disk (DESIGN §4).
 /// </summary>
 internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplicaState state, ReplicaHistory history, TurnMeter meter)
 {
-    /// <summary>The entries that one turn applies at most, so that a long catch-up does not hold up heartbeats.</summary>
-    public const int TurnEntries = 5_000;
-
-    /// <summary>The payload bytes that one turn applies at most.</summary>
-    private const int TurnBytes = 512 * 1024;
-
     /// <summary>The payload bytes and entries that are fetched from the disk at once.</summary>
     private const int FetchBytes = 256 * 1024,
         FetchEntries = 4096;
 
     private readonly IReplicaState _state = state;
     private readonly EntryFetch _fetch = new(log);
-    private long _turnAt = -1;
-    private long _applyUpTo;
+    private TurnMeter.Claim _claim;
+
+    /// <summary>The turn that completed an entry of several turns. The clients that it has kept waiting go before the next one.</summary>
+    private long _completedInTurn = -1;
 
     /// <summary>The entry that is being applied over several turns.</summary>
     private (long Index, ulong Term, EntryKind Kind, uint Checksum) _unfinished;
@@ -62,21 +58,11 @@ internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplica
         DeliveredIndex = deliveredIndex;
     }
 
-    /// <summary>Renews the budget of bytes, and returns true, unless the replica was already polled in this turn.</summary>
-    public bool BeginTurn(Instant now)
-    {
-        if (now.Micros == _turnAt)
-            return false;
-        _turnAt = now.Micros;
-        _applyUpTo = AppliedBytes + TurnBytes;
-        return true;
-    }
-
-    /// <summary>Applies up to the specified number of entries, and returns how many it applied. The state must not be busy.</summary>
-    public int ApplyDelivered(int max)
+    /// <summary>Applies as many entries as the meter allows, and returns their number. The state must not be busy.</summary>
+    public int ApplyDelivered()
     {
         int count = 0;
-        while (count < max && AppliedBytes < _applyUpTo && _state.AppliedIndex < DeliveredIndex && !driver.IsSuspended)
+        while (_state.AppliedIndex < DeliveredIndex && !driver.IsSuspended && _completedInTurn != meter.Turn && MayStep())
         {
             if (!TryNext(out var entry))
                 break;
@@ -101,8 +87,13 @@ internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplica
     /// <summary>Continues an entry that takes several turns. It counts as applied after its last slice.</summary>
     public void Continue()
     {
-        if (!_state.IsBusy || !_state.Continue() || _unfinished.Index == 0)
+        if (!_state.IsBusy)
             return;
+        while (_state.IsBusy && MayStep())
+            _state.Continue();
+        if (_state.IsBusy || _unfinished.Index == 0)
+            return;
+        _completedInTurn = meter.Turn;
         var (index, term, kind, checksum) = _unfinished;
         _unfinished = default;
         Observer?.OnApplied(
@@ -122,6 +113,8 @@ internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplica
         if (!_fetch.Covers(_state.AppliedIndex + 1))
             _fetch.Trim(max);
     }
+
+    private bool MayStep() => !_state.IsCongested && meter.MayStep(TurnActivity.Applying, ref _claim);
 
     private void EndBatch()
     {

@@ -60,8 +60,11 @@ internal interface IReplicaState : IEntryTarget
     /// </summary>
     bool IsBusy => false;
 
-    /// <summary>Runs the next slice of that operation. Returns true if it is complete.</summary>
-    bool Continue() => true;
+    /// <summary>Runs the next slice of that operation.</summary>
+    void Continue() { }
+
+    /// <inheritdoc cref="Frontends.IFrontend.IsCongested"/>
+    bool IsCongested => false;
 
     /// <summary>Ends a batch of applied entries.</summary>
     void EndApply() { }
@@ -115,6 +118,9 @@ internal interface IReplicaState : IEntryTarget
         taken = slice.Length;
         return RestoreSlice(slice, ref configuration);
     }
+
+    /// <inheritdoc cref="ISlicedMachine.ContinueRestore"/>
+    bool ContinueRestore() => false;
 
     /// <summary>Finishes restoring. Returns false if the state is incomplete.</summary>
     bool EndRestore() => true;

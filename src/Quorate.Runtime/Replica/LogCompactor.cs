@@ -14,7 +14,8 @@ internal sealed class LogCompactor(
     int partition,
     IReplicaState state,
     ReplicaHistory history,
-    IEventLog eventLog
+    IEventLog eventLog,
+    TurnMeter meter
 )
 {
     /// <summary>The bytes that one turn encodes, which takes well under a millisecond.</summary>
@@ -39,6 +40,7 @@ internal sealed class LogCompactor(
     private readonly ByteWriter _machineSlice = new();
     private readonly SnapshotTiming _timing = new();
     private SnapshotWriter? _writer;
+    private TurnMeter.Claim _claim;
     private bool _hasAllSlices;
     private bool _isRequested;
     private Action<string>? _answer;
@@ -165,7 +167,7 @@ internal sealed class LogCompactor(
         if (_writer is not null)
         {
             _writer.IsUrgent = IsUrgent || driver.Status.WantsSnapshot;
-            for (int left = IsUrgent ? UrgentSlices : 1; left > 0 && MayEncode; left--)
+            for (int left = IsUrgent ? UrgentSlices : 1; left > 0 && MayEncode && meter.MayStep(TurnActivity.Upkeep, ref _claim); left--)
                 WriteSlice(_writer);
             return;
         }
@@ -267,6 +269,7 @@ internal sealed class LogCompactor(
     private void WriteSlice(SnapshotWriter writer)
     {
         bool last = state.WriteSnapshotSlice(WantsTurn ? SliceBytes : SmallSliceBytes, _slice);
+        meter.Spend(_slice.Length);
         if (_slice.Length > 1)
             writer.Append(_slice.Written);
         if (!last)

@@ -32,6 +32,7 @@ internal class ReplicaHost
     private readonly IncomingSnapshots _incoming;
     private readonly OperatorRequests _operators = new();
     private readonly HeldSends _held;
+    private readonly TurnMeter _meter;
     private SnapshotRestore? _installing;
 
     public ReplicaHost(
@@ -51,13 +52,14 @@ internal class ReplicaHost
         _store = store;
         _log = store.Journal.Partition(mesh.Partition);
         _state = state;
+        _meter = meter;
         _eventLog = eventLog;
         _driver = new CoreDriver(core, _log, eventLog);
         _sender = new PeerSender(_driver, codec, mesh, _log);
         _held = new HeldSends(Send);
         History = new ReplicaHistory(core, _log.Map, eventLog);
         _applier = new EntryApplier(_driver, _log, state, History, meter);
-        _compactor = new LogCompactor(_driver, store, _log, mesh.Partition, state, History, eventLog);
+        _compactor = new LogCompactor(_driver, store, _log, mesh.Partition, state, History, eventLog, meter);
         _outgoing = new OutgoingSnapshots(_driver, _sender, codec, mesh, store, _log, state, eventLog);
         _incoming = new IncomingSnapshots(_driver, codec, _chunks, store, mesh.Partition, state);
     }
@@ -314,19 +316,18 @@ internal class ReplicaHost
     public virtual void Poll(Instant now)
     {
         Now = now;
-        bool isNewTurn = _applier.BeginTurn(now); // a partition is polled several times in a turn
+
         TurnParts.Enter(TurnPart.Journal);
         PollStore();
         TurnParts.Enter(TurnPart.Applying);
         _applier.Continue();
-        if (isNewTurn)
-            ContinueInstalling();
+        ContinueInstalling();
         _compactor.TakeWantedFirst();
         TurnParts.Enter(TurnPart.Protocol);
         if (!Begun)
         {
             TurnParts.Enter(TurnPart.Applying);
-            ApplyDelivered(EntryApplier.TurnEntries);
+            ApplyDelivered();
             StartCoreWhenReady(now);
             if (!Begun)
                 return;
@@ -353,7 +354,6 @@ internal class ReplicaHost
     /// <summary>Proposes, processes the outbox, submits the batch and applies, until nothing changes.</summary>
     private void Act()
     {
-        int applied = 0;
         for (int round = 0; round < MaxRounds; round++)
         {
             TurnParts.Enter(TurnPart.Protocol);
@@ -366,14 +366,12 @@ internal class ReplicaHost
             if (SendDelayed())
                 FlushPeers();
             TurnParts.Enter(TurnPart.Applying);
-            int before = applied;
-            if (applied < EntryApplier.TurnEntries)
-                applied += ApplyDelivered(EntryApplier.TurnEntries - applied);
+            int applied = ApplyDelivered();
             TurnParts.Enter(TurnPart.Protocol);
             bool durable = TakeDurable();
             _sender.NotifyUndelivered();
             _sender.NotifyDelayed();
-            if (applied == before && !durable && _driver.Outbox.IsEmpty && _state.Proposals.Count == 0)
+            if (applied == 0 && !durable && _driver.Outbox.IsEmpty && _state.Proposals.Count == 0)
                 return;
         }
     }
@@ -468,7 +466,7 @@ internal class ReplicaHost
         return true;
     }
 
-    private int ApplyDelivered(int max) => IsBusy ? 0 : _applier.ApplyDelivered(max);
+    private int ApplyDelivered() => IsBusy ? 0 : _applier.ApplyDelivered();
 
     private void PollStore()
     {
@@ -574,7 +572,7 @@ internal class ReplicaHost
 
     private void ContinueInstalling()
     {
-        if (_installing is not { } installing || installing.Continue(SnapshotRestore.TurnBytes) is not { } configuration)
+        if (_installing is not { } installing || installing.Continue(_meter) is not { } configuration)
             return;
         _installing = null;
         EndInstall(installing.Snapshot, configuration);
@@ -597,5 +595,5 @@ internal class ReplicaHost
     }
 
     private protected virtual ConfigurationAt Restore(in BodyHandle body) =>
-        new SnapshotRestore(_state, _store, body).Continue(long.MaxValue)!;
+        new SnapshotRestore(_state, _store, body).Continue(new TurnMeter())!;
 }

@@ -8,15 +8,17 @@ namespace Quorate.Runtime.Replica;
 /// </summary>
 internal sealed class SnapshotRestore
 {
-    /// <summary>The bytes of a snapshot that one turn restores.</summary>
-    public const int TurnBytes = 512 * 1024;
+    /// <summary>The work of reading, checking and decoding a byte of a snapshot.</summary>
+    private const int WorkPerByte = 4;
 
     private readonly IReplicaState _state;
     private readonly SnapshotReader _reader;
     private ConfigurationAt? _configuration;
+    private TurnMeter.Claim _claim;
 
     /// <summary>The bytes of the current slice that were restored, or 0 if the next slice is due.</summary>
     private int _taken;
+    private bool _hasAllSlices;
 
     /// <summary>Empties the state and opens the snapshot.</summary>
     public SnapshotRestore(IReplicaState state, MemberStore store, in BodyHandle body)
@@ -29,22 +31,29 @@ internal sealed class SnapshotRestore
 
     public SnapshotIdentity Snapshot { get; }
 
-    /// <summary>Restores up to the specified number of bytes.</summary>
+    /// <summary>Restores as much as the meter allows.</summary>
     /// <returns>The snapshot's configuration once the state is complete and matches the digest, or <see langword="null"/> before.</returns>
-    public ConfigurationAt? Continue(long maxBytes)
+    public ConfigurationAt? Continue(TurnMeter meter)
     {
-        while (maxBytes > 0)
+        while (meter.MayStep(TurnActivity.Upkeep, ref _claim))
         {
-            if (_taken == 0 && !_reader.ReadSlice(out _))
+            _hasAllSlices = _hasAllSlices || (_taken == 0 && !_reader.ReadSlice(out _));
+            if (!_hasAllSlices)
+                RestoreSome(meter);
+            else if (!_state.ContinueRestore())
                 return Finish();
-            int before = _taken;
-            if (!_state.RestoreSome(_reader.Slice, ref _taken, ref _configuration))
-                throw Mismatch();
-            maxBytes -= Math.Max(1, _taken - before);
-            if (_taken == _reader.Slice.Length)
-                _taken = 0;
         }
         return null;
+    }
+
+    private void RestoreSome(TurnMeter meter)
+    {
+        int before = _taken;
+        if (!_state.RestoreSome(_reader.Slice, ref _taken, ref _configuration))
+            throw Mismatch();
+        meter.Spend(Work.Request + (long)WorkPerByte * (_taken - before));
+        if (_taken == _reader.Slice.Length)
+            _taken = 0;
     }
 
     private ConfigurationAt Finish()

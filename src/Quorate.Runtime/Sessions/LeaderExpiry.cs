@@ -14,8 +14,13 @@ internal sealed class LeaderExpiry(
     /// <summary>The number of sessions from which the leader omits the checks that cannot find an expired session.</summary>
     internal const int ManySessions = 100;
 
+    private const int DuePerStep = 64;
+
     private readonly SweepCollector _sweeps = new(context);
     private long _nextCheck;
+
+    /// <summary>The index at which an interrupted check of the sessions continues, or 0.</summary>
+    private int _nextSession;
     private long _othersServeUntil;
     private bool _epochProposed;
     private bool _endsAllSessions;
@@ -26,7 +31,7 @@ internal sealed class LeaderExpiry(
     {
         _endsAllSessions = loss == HistoryLoss.Possible;
         Mutants.Swap(Mutant.SessionsOutliveLoss, ref _endsAllSessions, false);
-        _nextCheck = 0;
+        _nextCheck = _nextSession = 0;
         _sweeps.BeginTerm();
         _epochProposed = false;
 #if MUTANTS
@@ -62,10 +67,13 @@ internal sealed class LeaderExpiry(
             return true;
         foreach (var s in context.Table.Sessions)
         {
-            if (!proposals.Fits(budget))
+            context.Meter.Spend(Work.Visit);
+            if (prepare.HasEnded(s.Id))
+                continue;
+            if (!proposals.MayPrepare(budget))
                 return false;
             if (!prepare.PrepareExpire(s, context.WallMillis, proposals.BeginCommand()))
-                continue; // it is already ending
+                continue; // it is moving
             budget -= proposals.ProposeCommand();
             if (prepare.IsEnding)
                 return false;
@@ -90,10 +98,22 @@ internal sealed class LeaderExpiry(
             ExpireSilent(ref budget);
         if (prepare.IsEnding)
             return;
-        if (_sweeps.IsSweepDue)
+        while (_sweeps.IsSweepDue && proposals.MayPrepare(budget))
             ProposeSweeps(_sweeps.CollectSweep(), ref budget);
-        if (!proposals.IsTurnFull)
-            ProposeSweeps(_sweeps.CollectDue(SweepCollector.MaxDuePerTurn), ref budget);
+        while (_sweeps.HasDue() && proposals.MayPrepare(budget) && ProposeDue(ref budget)) { }
+    }
+
+    /// <summary>Proposes the next expirations that clients wait for. Returns true if there may be more.</summary>
+    private bool ProposeDue(ref long budget)
+    {
+        var requests = _sweeps.CollectDue(DuePerStep);
+        foreach (var request in requests)
+        {
+            ProposeSweep(request, ref budget);
+            if (!proposals.MayPrepare(budget))
+                return false; // the next turn collects the others again
+        }
+        return requests.Count >= DuePerStep;
     }
 
     private void ExpireSilent(ref long budget)
@@ -107,38 +127,50 @@ internal sealed class LeaderExpiry(
         // A session that is opened or attached after this check lives for at least the extra time, unless it is abandoned.
         bool mayOmitChecks = context.Table is { Sessions.Count: >= ManySessions, HoldBack: null } && aloneSince == Instant.Never;
         long untilFirstExpiry = mayOmitChecks ? extra : 0;
-        foreach (var s in context.Table.Sessions)
+        var sessions = context.Table.Sessions;
+        // Sessions change their places when others end, so a check that was interrupted may have missed some.
+        bool isComplete = _nextSession == 0;
+        for (; _nextSession < sessions.Count; _nextSession++)
         {
-            if (!proposals.Fits(budget))
-                return;
+            var s = sessions[_nextSession];
             context.Meter.Spend(Work.Visit);
             long margin = s.TouchedAt >= aloneSince ? 0 : ExpiryMargin.NeededBy(s, extra, context.AllRenewedAt);
             long remaining = holdBack.TimeoutOf(s) + margin - (context.ExpiryMicros - s.TouchedAt);
             untilFirstExpiry = Math.Min(untilFirstExpiry, remaining);
-            if (remaining >= 0)
+            if (remaining >= 0 || prepare.HasEnded(s.Id) || (s == context.Table.HoldBack && !isComplete))
                 continue;
-            if (!prepare.PrepareExpire(s, context.WallMillis, proposals.BeginCommand()))
-                continue;
-            ExpiredCount++;
-            if (s != context.Table.HoldBack)
-                context.Log.Log(LogEvent.SessionExpired, Severity.Info, $"session 0x{s.Id:x} expires");
-            budget -= proposals.ProposeCommand();
-            if (!prepare.IsEnding)
-                continue;
-            _nextCheck = 0; // the others follow as soon as this one is done
-            return;
+            if (prepare.IsEnding || !proposals.MayPrepare(budget))
+            {
+                _nextCheck = 0;
+                return;
+            }
+            Expire(s, ref budget);
         }
-        _nextCheck = Math.Max(_nextCheck, context.NowMicros + untilFirstExpiry);
+        _nextSession = 0;
+        _nextCheck = isComplete ? Math.Max(_nextCheck, context.NowMicros + untilFirstExpiry) : 0;
+    }
+
+    private void Expire(Session session, ref long budget)
+    {
+        if (!prepare.PrepareExpire(session, context.WallMillis, proposals.BeginCommand()))
+            return;
+        ExpiredCount++;
+        context.Meter.Spend(Work.Connection);
+        if (session != context.Table.HoldBack)
+            context.Log.Log(LogEvent.SessionExpired, Severity.Info, $"session 0x{session.Id:x} expires");
+        budget -= proposals.ProposeCommand();
     }
 
     private void ProposeSweeps(List<byte[]> requests, ref long budget)
     {
         foreach (var request in requests)
-        {
-            if (!proposals.Fits(budget))
-                return;
-            prepare.PrepareSweep(request, context.WallMillis, proposals.BeginCommand());
-            budget -= proposals.ProposeCommand();
-        }
+            if (proposals.Fits(budget))
+                ProposeSweep(request, ref budget);
+    }
+
+    private void ProposeSweep(byte[] request, ref long budget)
+    {
+        prepare.PrepareSweep(request, context.WallMillis, proposals.BeginCommand());
+        budget -= proposals.ProposeCommand();
     }
 }

@@ -187,7 +187,7 @@ internal sealed class LeaderSessions(
     /// <summary>Prepares and proposes waiting requests while the core accepts an entry of the largest size (sessions.md §2.4).</summary>
     public void ProposeRequests()
     {
-        if (!prepare.IsOpen || !context.MayPrepare)
+        if (!prepare.IsOpen || !context.MayPrepare || prepare.IsEnding)
             return;
         long budget = Budget;
         Mutants.Run(Mutant.ExpireBeforeQueuedAttach, () => expiry.Propose(ref budget));
@@ -202,13 +202,12 @@ internal sealed class LeaderSessions(
         if (context.NowMicros >= _expiryDueAt && proposals.Fits(budget))
             ProposeOverdueExpiry(ref budget);
         bool more = ProposeStreams(ref budget);
-        _expiryDueAt =
-            more && HasSmallWindows ? Math.Min(_expiryDueAt, context.NowMicros + context.Options.HeartbeatMicros) : Instant.Never;
+        _expiryDueAt = more ? Math.Min(_expiryDueAt, context.NowMicros + context.Options.HeartbeatMicros) : Instant.Never;
         if (!more)
             expiry.Propose(ref budget); // queued attaches go before any expiry
     }
 
-    /// <summary>Gives expiry a turn, because large writes can use up the budget of small windows for as long as they continue.</summary>
+    /// <summary>Gives expiry a turn, because writes can use up the meter or the windows for as long as they continue.</summary>
     private void ProposeOverdueExpiry(ref long budget)
     {
         _expiryDueAt = Instant.Never;
@@ -220,15 +219,15 @@ internal sealed class LeaderSessions(
     }
 
     /// <summary>
-    /// Proposes the requests of all members. The leader's own have position 0, which is no member's id. With small windows the positions
-    /// take turns, so that none starves.
+    /// Proposes the requests of all members. The leader's own have position 0, which is no member's id. The positions take turns, so that none
+    /// starves.
     /// </summary>
     private bool ProposeStreams(ref long budget)
     {
         var known = streams.Known;
         int count = Math.Max(1, known.Length);
         bool more = false;
-        for (int i = 0, first = HasSmallWindows ? _nextStream : 0; i < count && !prepare.IsEnding; i++)
+        for (int i = 0, first = _nextStream; i < count && !prepare.IsEnding; i++)
         {
             int position = (first + i) % count;
             long before = budget;
@@ -239,6 +238,8 @@ internal sealed class LeaderSessions(
             if (budget < before)
                 _nextStream = position + 1;
         }
+        if (!more && !HasSmallWindows)
+            _nextStream = 0;
         return more || prepare.IsEnding;
     }
 
@@ -249,7 +250,7 @@ internal sealed class LeaderSessions(
             _nextOwn = window.FirstNumber;
         while (_nextOwn < window.NextNumber)
         {
-            if (!proposals.Fits(budget) || proposals.IsTurnFull)
+            if (!proposals.MayPrepare(budget))
                 return true;
             ref var slot = ref window[_nextOwn];
             window.EmptyIfAbandoned(ref slot);
@@ -268,7 +269,7 @@ internal sealed class LeaderSessions(
     {
         while (stream.Queue.Count > 0)
         {
-            if (!proposals.Fits(budget) || proposals.IsTurnFull)
+            if (!proposals.MayPrepare(budget))
                 return true;
             var position = stream.Received with { Number = stream.Queue.FirstNumber };
             if (!prepare.IsNextInStream(stream.Member.Value, position, context.Configuration))

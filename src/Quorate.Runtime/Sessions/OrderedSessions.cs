@@ -21,6 +21,7 @@ internal sealed class OrderedSessions(
     /// <summary>The time without progress after which a proposal is repeated. A core can lose one without reporting it.</summary>
     public const long ProposeAgainMicros = 2_000_000;
 
+    private const int MaxDuePerHeartbeat = 1_000;
     private const int MinDirectTimeoutMillis = 4_000;
     private const int MaxDirectTimeoutMillis = 60_000;
 
@@ -49,7 +50,7 @@ internal sealed class OrderedSessions(
             ProposeAgain();
         while (_nextToPropose < window.NextNumber)
         {
-            if (!proposals.Fits(budget) || proposals.IsTurnFull)
+            if (!proposals.MayPrepare(budget))
                 return;
             ref var slot = ref window[_nextToPropose];
             window.EmptyIfAbandoned(ref slot);
@@ -60,13 +61,14 @@ internal sealed class OrderedSessions(
         vouching.ProposeVouches(ref budget);
         voting.ProposeVotes(ref budget);
         bool leads = context.Status.Leader == context.Self;
-        if (leads && _sweeps.IsSweepDue)
+        while (leads && _sweeps.IsSweepDue && proposals.MayPrepare(budget))
             Sweep(ref budget);
         // In a Byzantine group every member reports how much time has passed.
         if (!(leads || context.NeedsWitnesses) || now < _nextDue)
             return;
         _nextDue = now + context.Options.HeartbeatMicros; // items stay due until they are applied; proposing one twice is harmless
-        ProposeSweeps(_sweeps.CollectDue(leads ? SweepCollector.MaxDuePerTurn : 0), ref budget);
+        if (_sweeps.HasDue())
+            ProposeSweeps(_sweeps.CollectDue(leads ? MaxDuePerHeartbeat : 0), ref budget);
     }
 
     /// <summary>Starts over at the beginning of the window, because proposals may have been lost.</summary>
@@ -84,7 +86,7 @@ internal sealed class OrderedSessions(
     private void Sweep(ref long budget)
     {
         ProposeSweeps(_sweeps.CollectSweep(), ref budget);
-        if (_sweeps.NeededLogTimeMillis is not 0 and var needed && !context.NeedsWitnesses && proposals.Fits(budget))
+        if (!_sweeps.IsSweepDue && _sweeps.NeededLogTimeMillis is not 0 and var needed && !context.NeedsWitnesses && proposals.Fits(budget))
             budget -= proposals.ProposeOrdered(new Command { Kind = CommandKind.SweepRequest, Stamp = needed }, []);
     }
 
@@ -128,7 +130,6 @@ internal sealed class OrderedSessions(
 
     public void Apply(in Command command)
     {
-        applier.EndsAtOnce = true;
         if (!prepare.IsOpen)
             OpenPrepare();
         // PBFT opens no terms. A member's first request and first sweep after a start have the number 1 (watches.md §6).

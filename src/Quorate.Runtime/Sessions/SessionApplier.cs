@@ -20,7 +20,8 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
 
     /// <summary>
     /// Gets a value indicating whether the end of a session is partly applied. Deleting many nodes takes several turns, so that
-    /// heartbeats are not delayed. Meanwhile nothing else is prepared or applied and no client is read, so the partial state stays hidden.
+    /// heartbeats are not delayed. Meanwhile nothing else is prepared or applied and only pings are answered, so the partial state stays
+    /// hidden.
     /// </summary>
     public bool IsEnding { get; private set; }
 
@@ -206,13 +207,12 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         return zxid;
     }
 
-    /// <summary>Applies the next slice of a session's end. Returns true if none is left.</summary>
-    public bool ContinueEnding()
+    /// <summary>Applies the next slice of a session's end.</summary>
+    public void ContinueEnding()
     {
-        if (!IsEnding)
-            return true;
-        IsEnding = !((ISlicedMachine)context.Machine).ApplySessionEnd(_ending, _ending.Session, context.Frontend, context.Options.EndSlice);
-        return !IsEnding;
+        var meter = context.Meter;
+        for (long began = meter.Total; IsEnding && meter.Total - began <= meter.Slice; )
+            IsEnding = !((ISlicedMachine)context.Machine).ApplySessionEnd(_ending, _ending.Session, context.Frontend, max: 1);
     }
 
     public void AbandonEnding() => IsEnding = false;

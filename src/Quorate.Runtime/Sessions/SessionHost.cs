@@ -47,7 +47,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     {
         _context = new SessionContext(self, new StreamPosition(directory, run, 0), options, machine, mesh, eventLog);
         (machine as ISlicedMachine)?.Meter = _context.Meter;
-        _prepare = SessionPrepare.For(_context, options.EndSlice);
+        _prepare = SessionPrepare.For(_context);
         _window = new RequestWindow(_context);
         _clients = new SessionClients(_context, _window, source);
         _reports = new KeepAliveReports(_context, _clients);
@@ -65,7 +65,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
         _leader = new LeaderSessions(_context, _prepare, _window, _streams, _reports, _proposals, _expiry);
         _follower = new FollowerStream(_context, _window, _clients, _reports);
 
-        var atApply = SessionPrepare.For(_context, endSlice: 0);
+        var atApply = SessionPrepare.For(_context);
         var settings = new OrderedSettings(_context, atApply, _streams, _proposals);
         var voting = new SilenceVoting(_context, _streams, _proposals, _holdBack, _applier, _clients.Abandoned);
         _ordered = new OrderedSessions(_context, atApply, _window, _proposals, _applier, settings, voting, _vouching);
@@ -334,7 +334,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     {
         get
         {
-            if (_proposals.IsTurnFull)
+            if (_proposals.AwaitsMeter)
                 return Now.Micros;
             long wake = Math.Min(
                 Math.Min(_gate.NextWake, _context.NextSweepWake),
@@ -523,13 +523,15 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     // ---- Apply
 
-    /// <summary>Gets a value indicating whether the end of a session is being prepared or applied over several turns.</summary>
-    public bool IsBusy => _applier.IsEnding || _prepare.IsEnding;
+    /// <summary>Gets a value indicating whether the end of a session is being applied over several turns.</summary>
+    public bool IsBusy => _applier.IsEnding;
+
+    bool IReplicaState.IsCongested => _context.Frontend.IsCongested;
 
     /// <summary>Gets a value indicating whether clients must not see the state: it is between two positions, or broken.</summary>
     public bool IsApplying => _applier.IsEnding || Bulkhead is { Failure: not null };
 
-    public bool Continue() => _prepare.IsEnding ? _prepare.ContinueEnding() : _applier.ContinueEnding();
+    public void Continue() => _applier.ContinueEnding();
 
     public void Apply(in EntryView entry) => _entries.Apply(entry);
 
@@ -537,7 +539,11 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public void BeginEntry(long index, ulong term) => _entries.BeginEntry(index, term);
 
     /// <summary>Validates and applies an ordered command at the current position (sessions.md §8).</summary>
-    public void ApplyOrdered(in Command command) => _ordered.Apply(command);
+    public void ApplyOrdered(in Command command)
+    {
+        _applier.EndsAtOnce = true;
+        _ordered.Apply(command);
+    }
 
     /// <inheritdoc cref="EntryDispatcher.ApplyConfiguration"/>
     public void ApplyConfiguration(ClusterConfiguration configuration) => _entries.ApplyConfiguration(configuration);
@@ -588,6 +594,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
     void IReplicaState.AbandonSnapshot() => Machine.AbandonSnapshot();
 
     void IReplicaState.BeginRestore() => Machine.BeginRestore();
+
+    bool IReplicaState.ContinueRestore() => (Machine as ISlicedMachine)?.ContinueRestore() == true;
 
     bool IReplicaState.EndRestore() => Machine.EndRestore();
 

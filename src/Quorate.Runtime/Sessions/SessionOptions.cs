@@ -47,9 +47,6 @@ internal sealed record SessionOptions
     /// <summary>Gets the <see cref="ChangeAges"/> that the previous run of the root partition saved, or no bytes.</summary>
     public byte[] SavedAges { get; init; } = [];
 
-    /// <summary>Gets the number of nodes of an ended session that one turn deletes.</summary>
-    public int EndSlice { get; init; } = 1_000;
-
     /// <summary>Gets a value indicating whether expensive invariants are checked, as in simulations and debug builds.</summary>
     public bool CheckInvariants { get; init; }
 

@@ -30,12 +30,13 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     /// <summary>Gets the partition whose rules decide which time an entry shows. Without one, that is log time.</summary>
     private SessionContext? Partition { get; init; }
 
-    /// <summary>Gets the number of nodes of an ending session that one call processes, or 0 for all.</summary>
-    public int EndSlice { get; init; }
+    /// <summary>
+    /// Gets a value indicating whether the last command ends a session that owns too much to record it as pending. Nothing may be prepared
+    /// until that command is applied (turns.md §4).
+    /// </summary>
+    public bool IsEnding => _ending > _applied;
 
-    /// <summary>Gets a value indicating whether a session's end is partly prepared. <see cref="ContinueEnding"/> must finish it first.</summary>
-    public bool IsEnding => _ending != 0;
-
+    /// <summary>The sequence number of that command.</summary>
     private long _ending;
     private int? _agreedEntryBytes;
 
@@ -61,11 +62,11 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     /// <summary>Gets the number of transactions that are prepared but not yet applied.</summary>
     public long InFlight => _sequence - _applied;
 
-    public static SessionPrepare For(SessionContext partition, int endSlice) =>
+    public static SessionPrepare For(SessionContext partition) =>
         new(partition.Table, partition.Machine, partition.Options.MaxEntryBytes)
         {
             Partition = partition,
-            EndSlice = endSlice,
+
             CheckInvariants = partition.Options.CheckInvariants,
         };
 
@@ -336,6 +337,9 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
             Revoked = s.IsRevoked,
         };
 
+    /// <summary>Determines whether the end of an applied session is pending.</summary>
+    public bool HasEnded(long session) => _pending.TryGetValue(session, out var pending) && pending.Ended;
+
     public bool IsRevoked(long session)
     {
         bool revoked = table.IsRevoked(session) || (_pending.TryGetValue(session, out var pending) && pending.Revoked);
@@ -355,20 +359,12 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     private void End(long session)
     {
         NextZxid();
-        _ending = session;
-        ContinueEnding();
+        if (Partition is null || machine is not ISlicedMachine sliced)
+            machine.PrepareSessionEnd(_sequence, session);
+        else if (!sliced.TryPrepareSessionEnd(_sequence, session, Partition.Meter.Slice))
+            _ending = _sequence;
+        Mutants.Swap(Mutant.PreparedOverLargeEnd, ref _ending, 0);
         AddPending(session, new PendingSession { Ended = true });
-    }
-
-    /// <summary>Prepares the next slice of a session's end. Returns true if it was the last.</summary>
-    public bool ContinueEnding()
-    {
-        if (EndSlice == 0 || machine is not ISlicedMachine sliced)
-            machine.PrepareSessionEnd(_sequence, _ending);
-        else if (!sliced.PrepareSessionEnd(_sequence, _ending, EndSlice))
-            return false;
-        _ending = 0;
-        return true;
     }
 
     private void AddPending(long session, PendingSession pending)

@@ -5,21 +5,29 @@ namespace Quorate.Runtime.Sessions;
 /// <summary>Collects the proposals of one turn for the consensus core, and limits their size.</summary>
 internal sealed class SessionProposals(SessionContext context)
 {
-    /// <summary>The bytes that one turn proposes. The rest waits, so that a backlog cannot make a turn long.</summary>
-    private const int TurnBytes = 512 * 1024;
-
     private readonly PayloadChunks _chunks = new();
     private readonly ByteWriter _command = new(1024);
-    private int _turnBytesLeft;
+    private TurnMeter.Claim _claim;
 
     public List<Proposal> Pending { get; } = [];
 
     /// <summary>Gets the sizes of the last, the smallest and the largest command proposed, or -1 before the first.</summary>
     public (int Last, int Least, int Most) Sizes { get; private set; } = (-1, -1, -1);
 
-    public bool IsTurnFull => _turnBytesLeft <= 0;
+    /// <summary>Gets a value indicating whether the meter has refused a proposal in this turn.</summary>
+    public bool AwaitsMeter { get; private set; }
 
-    public void BeginTurn() => _turnBytesLeft = TurnBytes;
+    public void BeginTurn() => AwaitsMeter = false;
+
+    /// <summary>Determines whether a command that is ready may be prepared now, given the bytes that the core still accepts.</summary>
+    public bool MayPrepare(long budget)
+    {
+        if (!Fits(budget))
+            return false;
+        bool mayStep = context.Meter.MayStep(TurnActivity.Preparing, ref _claim);
+        AwaitsMeter |= !mayStep;
+        return mayStep;
+    }
 
     /// <summary>Returns whether the bytes that the core still accepts are enough for the largest entry (sessions.md §2.4).</summary>
     public bool Fits(long budget) => budget >= context.Options.MaxEntryBytes;
@@ -39,7 +47,7 @@ internal sealed class SessionProposals(SessionContext context)
         Sizes = (size, min < 0 ? size : Math.Min(min, size), Math.Max(max, size));
         bool counts = Command.TakesZxid((CommandKind)_command.Written[0]);
         Pending.Add(new Proposal(ProposalIds.Command, ProposalKind.Command, _chunks.Copy(_command.Written), Counts: counts));
-        _turnBytesLeft -= size;
+
         context.Meter.Spend(Work.Request + 2L * size); // it is also checksummed, logged and sent
         return size;
     }

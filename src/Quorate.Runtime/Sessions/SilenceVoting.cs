@@ -36,8 +36,6 @@ internal sealed class SilenceVoting(
         long extra = context.Configuration.Members.Length == 1 ? 0 : ExpiryMargin.For(streams.LongestServing);
         foreach (var s in _table.Sessions)
         {
-            if (!proposals.Fits(budget))
-                return;
             // A Byzantine primary can delay a withdrawal, so the other members wait that much longer (pbft.md §17 H3). Otherwise votes
             // from different periods of silence could add up to a quorum.
             long held = s.Attached.Member == context.Self.Value ? 0 : context.Status.MayBeHeldBack;
@@ -48,6 +46,12 @@ internal sealed class SilenceVoting(
             bool voted = _votedAt.TryGetValue(s.Id, out long at);
             if (silent ? voted && now - at < s.TimeoutMillis * Instant.MicrosPerMilli / 4 : !voted)
                 continue;
+            // A withdrawal never waits for the meter, because a delay could let the session expire.
+            if (silent ? !proposals.MayPrepare(budget) : !proposals.Fits(budget))
+            {
+                _nextCheck = proposals.AwaitsMeter ? 0 : _nextCheck;
+                continue;
+            }
             if (silent)
                 _votedAt[s.Id] = now;
             else

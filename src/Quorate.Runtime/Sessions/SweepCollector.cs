@@ -3,12 +3,13 @@ namespace Quorate.Runtime.Sessions;
 /// <summary>Asks the state machine for the requests that remove expired items. Each call reuses the returned list.</summary>
 internal sealed class SweepCollector(SessionContext context)
 {
-    public const int MaxDuePerTurn = 1_000;
-
     private readonly List<byte[]> _requests = [];
     private long _nextSweep;
 
-    public bool IsSweepDue => context.NowMicros >= _nextSweep;
+    /// <summary>The number of nodes that the sweep in progress may still remove, or 0 if there is none.</summary>
+    private int _sweepLeft;
+
+    public bool IsSweepDue => _sweepLeft > 0 || context.NowMicros >= _nextSweep;
 
     /// <summary>
     /// Gets the log time that the last sweep lacked to delete all expired nodes, or 0. Without a leader, each member checks a deletion
@@ -19,20 +20,25 @@ internal sealed class SweepCollector(SessionContext context)
     /// <summary>Makes the sweep due. If each leader waited for a whole interval, frequent elections would stop all sweeps.</summary>
     public void BeginTerm()
     {
-        _nextSweep = 0;
+        _nextSweep = _sweepLeft = 0;
         Mutants.Run(Mutant.SweepPostponedByElection, RestartInterval);
     }
 
     private void RestartInterval() => _nextSweep = context.NowMicros + context.Options.SweepMicros;
 
-    /// <summary>Collects the periodic sweep of container and TTL nodes.</summary>
+    /// <summary>Collects the next slice of the periodic sweep of container and TTL nodes.</summary>
     public List<byte[]> CollectSweep()
     {
-        RestartInterval();
+        bool begins = _sweepLeft == 0;
+        if (begins)
+        {
+            RestartInterval();
+            (_sweepLeft, NeededLogTimeMillis) = (context.Options.SweepCount, 0);
+        }
         _requests.Clear();
-        NeededLogTimeMillis = 0;
         context.ObserveAges();
-        context.Sweeping?.CollectSweep(HasExpired, context.Options.SweepCount, _requests);
+        bool hasMore = context.Sweeping?.CollectSweep(HasExpired, _sweepLeft, _requests, continues: !begins) == true;
+        _sweepLeft = hasMore ? _sweepLeft - _requests.Count : 0;
         return _requests;
     }
 
@@ -47,12 +53,14 @@ internal sealed class SweepCollector(SessionContext context)
         return false;
     }
 
-    /// <summary>Collects the expirations that clients wait for, which cannot be left to the next periodic sweep.</summary>
+    /// <summary>Checks for expirations that clients wait for, which cannot be left to the next periodic sweep.</summary>
+    public bool HasDue() => context.Sweeping?.HasDue(context.ClockMillis) == true;
+
+    /// <summary>Collects those expirations, right after <see cref="HasDue"/> has returned true.</summary>
     public List<byte[]> CollectDue(int max)
     {
         _requests.Clear();
-        if (context.Sweeping is { } machine && machine.HasDue(context.ClockMillis))
-            machine.CollectDue(max, _requests);
+        context.Sweeping!.CollectDue(max, _requests);
         return _requests;
     }
 }

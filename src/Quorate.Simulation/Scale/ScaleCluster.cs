@@ -160,7 +160,7 @@ internal sealed class ScaleCluster : IMemberWorld
         {
             EntryBytes = _entryBytes,
             SegmentBytes = _segmentBytes,
-            EndSlice = new Runtime.Sessions.SessionOptions().EndSlice,
+
             InputDelayMicros = _inputDelayMicros,
         };
 

@@ -112,7 +112,7 @@ internal sealed partial class ScriptedWorld
     private SimMember AddMember(int number)
     {
         var clock = new SimClock(_seeds.Below(1L << 40), 0, 1_700_000_000_000);
-        var member = new SimMember(this, number, clock, NewDisk(), _seeds.Next()) { FrameLimits = _sessionOptions };
+        var member = new SimMember(this, number, clock, NewDisk(), _seeds.Next()) { TurnWork = 32 * 1024, FrameLimits = _sessionOptions };
         _members.Add(number, member);
         _told.Add(number, []);
         return member;

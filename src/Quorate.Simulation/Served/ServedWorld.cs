@@ -34,6 +34,7 @@ internal sealed class ServedWorld : IMemberWorld
     private readonly int[] _finalVersions = new int[ServedPlan.Registers];
     private Prng _prng,
         _seeds;
+    private readonly ulong _seed;
     private readonly IGroupSetup? _groups;
     private readonly FalsePresenceInjector? _falsePresence;
     private LimitUser? _limitUser;
@@ -49,7 +50,8 @@ internal sealed class ServedWorld : IMemberWorld
     {
         _options = options;
         Trace = new Trace(options.Line) { Timeline = options.Timeline };
-        _prng = new Prng(seed ^ 0x5E12_7ED0);
+        _seed = seed;
+_prng = new Prng(seed ^ 0x5E12_7ED0);
         _seeds = new Prng(seed ^ 0x5EED);
         Plan = new ServedPlan(ref _prng);
         SharesConnections = ClientSessions.AreSharedIn(seed);
@@ -272,6 +274,7 @@ internal sealed class ServedWorld : IMemberWorld
             _members.Add(
                 new SimMember(this, i, NewClock(), Plan.NewDisk(NextSeed()), NextSeed())
                 {
+                    TurnWork = DrawnLimits.TurnWorkOf(_seed, i),
                     SpaceLimits = Limits?.Space ?? RowStoreLimits.Default,
                     FrameLimits = Limits?.Frames ?? new(),
                     Memory = Limits?.MemoryOf(i) ?? MemoryLimits.Unlimited,

@@ -30,6 +30,7 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     private const long HandOverMicros = 2_000_000,
         CloseMicros = 1_000_000;
     public const int LongestTimeoutMillis = 20_000;
+    private const int StepWorkPerEntryByte = 24;
     private const int PeerPort = 7101,
         ClientPort = 2181;
     private readonly IMemberWorld _world;
@@ -80,9 +81,6 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     /// <summary>Gets the number of slots between PBFT's checkpoints.</summary>
     public int CheckpointEvery { get; init; } = 8;
 
-    /// <summary>Gets its <see cref="SessionOptions.EndSlice"/>.</summary>
-    public int EndSlice { get; init; } = 2;
-
     /// <summary>Gets the longest time between network input and the turn that reads it.</summary>
     public long InputDelayMicros { get; init; } = 3;
 
@@ -91,6 +89,9 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 
     /// <summary>Gets its <see cref="MemberOptions.TurnWork"/>.</summary>
     public long TurnWork { get; init; } = Limits.TurnWork;
+
+    /// <summary>Gets the most work of one step. It replaces <see cref="Limits.StepWork"/>, because entries are small.</summary>
+    public long StepWork => Math.Min(Limits.StepWork, StepWorkPerEntryByte * (long)EntryBytes);
 
     public SimNetwork Network { get; }
 
@@ -280,6 +281,8 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         long wake = member.Poll(now);
         Network.Collect();
         IsWorking = false;
+        if (member.Meter.Spent > TurnWork + StepWork)
+            throw new BreachException("TurnsBounded", $"n{Number} spent {member.Meter.Spent} in a turn; its budget is {TurnWork}");
         if (member.ForcedStop is { } forced)
         {
             Note(Severity.Error, $"stops: {forced.Message}");
@@ -395,7 +398,6 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
                 MaxEntryBytes = EntryBytes,
                 StreamWindowBytes = WindowEntries * EntryBytes + 1024,
                 MaxTimeoutMillis = LongestTimeoutMillis,
-                EndSlice = EndSlice,
             },
         };
 }

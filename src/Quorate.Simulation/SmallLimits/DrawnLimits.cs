@@ -62,6 +62,12 @@ internal sealed class DrawnLimits
     /// <summary>Draws the limits of every seventh seed. Returns <see langword="null"/> for the others.</summary>
     public static DrawnLimits? Of(WorldKind world, ulong seed) => seed % 7 == 0 ? new DrawnLimits(world, seed) : null;
 
+    /// <summary>
+    /// Gets the budget of a member's turns, in any seed. Each step uses up the smallest one. The members differ, because nothing that is
+    /// replicated may depend on it.
+    /// </summary>
+    public static long TurnWorkOf(ulong seed, int member) => 256L << (4 * (int)((seed + (ulong)member) % 4));
+
     /// <summary>Gets the budgets of a member. Each member has a different one.</summary>
     public MemoryLimits MemoryOf(int member) => MemoryLimits.Unlimited with { Data = _budgets[member - 1] };
 

@@ -15,17 +15,13 @@ internal sealed class ConnectionFollows
 {
     private const int MaxFollows = 64 * 1024;
 
-    /// <summary>A larger change is written only while the turn has budget left. The remaining followers get it in later turns.</summary>
-    private const int LargeChangeBytes = 4 * 1024;
-
-    // The number of unrelated changes that are skipped in one step, and the bytes of turn budget that each costs.
-    private const int SkipsPerStep = 4096;
-    private const int SkipBytes = 32;
-
     private readonly SortedDictionary<long, RowFollow> _follows = [];
-    private readonly Queue<RowFollow> _late = new();
+
     private readonly FramedConnection _client;
     private readonly FollowFeed _feed;
+
+    /// <summary>Null while no follow is late.</summary>
+    private LateFollows? _late;
 
     /// <summary>Whether the client has shown that it knows progress and branch frames.</summary>
     private bool _acceptsProgress;
@@ -46,7 +42,12 @@ internal sealed class ConnectionFollows
     /// <summary>Gets or sets the index in the list of <see cref="HistoryKeeper"/>.</summary>
     public int ListIndex { get; set; }
 
-    public bool IsLate => _late.Count > 0;
+    public bool IsLate => _late is not null;
+
+    public bool IsFallingBehind => _late is { IsFallingBehind: true };
+
+    /// <inheritdoc cref="LateFollows.HeldBytes"/>
+    public long HeldBytes => _late?.HeldBytes ?? 0;
 
     public bool Contains(long id) => _follows.ContainsKey(id);
 
@@ -73,7 +74,7 @@ internal sealed class ConnectionFollows
         else if (_client.Charges.TryCharge(ClientFrame.Follow, id, kind, CostOf(name.Length, from.Length, to.Length)))
         {
             var range = new FollowedRange([(byte)kind, .. name], from.ToArray(), to.ToArray());
-            Begin(_feed.Follows.Add(this, id, range, _client.Sessions.LastZxid), new FollowRequest(version, origin));
+            Begin(_feed.Add(this, id, range, _client.Sessions.LastZxid), new FollowRequest(version, origin));
         }
         return true;
     }
@@ -109,7 +110,6 @@ internal sealed class ConnectionFollows
     private void Confirm(RowFollow follow, FollowRequest request)
     {
         follow.Request = null;
-        _feed.Follows.Resume(follow);
         if (!follow.History.HasInterest && InterestRequests.NeedsInterest(follow))
             _client.Frontend.HistoryKeeper.OnEarlyFollow();
         long applied = _client.Sessions.LastZxid;
@@ -122,12 +122,11 @@ internal sealed class ConnectionFollows
         bool isOmitted = request.Version >= follow.History.Omitted.After && request.Version < follow.History.Omitted.Through;
         WriteBranch();
         WriteFollowing(follow.Id, start, continues, request.Origin is null ? null : isOmitted);
-        if (start == applied)
-            return;
-        long next = _feed.Recent.FirstAfter(start, follow.Range);
+        long next = start >= follow.History.LastChange ? _feed.Recent.End : _feed.Recent.FirstAfter(start, follow.Range);
         if (next < _feed.Recent.End)
             MarkLate(follow, next);
-        SendLate();
+        else
+            _feed.Live.Add(follow);
     }
 
     /// <summary>Checks that a follow's version was applied here too, and also its last change if that is recent (watches.md §5).</summary>
@@ -150,15 +149,14 @@ internal sealed class ConnectionFollows
         if (!_follows.Remove(id, out var follow))
             return;
         _client.Charges.Charge(-CostOf(follow.Range.Scope.Length - 1, follow.Range.From.Length, follow.Range.To.Length));
-        _feed.Follows.Remove(follow);
+        _feed.Remove(follow);
         _client.Frontend.Metrics.Watches--;
     }
 
     public void Close()
     {
         _client.Frontend.Metrics.Watches -= _follows.Count;
-        foreach (var follow in _follows.Values)
-            _feed.Follows.Remove(follow);
+        _client.Frontend.RemoveLater(_follows.Values, _feed.Remove);
         Interests.ReleaseReserved();
         _client.Frontend.HistoryKeeper.Remove(this);
     }
@@ -166,6 +164,7 @@ internal sealed class ConnectionFollows
     /// <summary>Requests the interests that are due, unless another follow has checked them in this sweep.</summary>
     public void RenewInterests(long sweep)
     {
+        _client.Shares.Meter.Spend((long)Work.Visit * _follows.Count);
         foreach (var follow in _follows.Values)
         {
             if (follow.History.CheckedInSweep != sweep && Interests.ShouldRequest(follow))
@@ -217,18 +216,21 @@ internal sealed class ConnectionFollows
     public void Notify(RowFollow follow, long position, ReadOnlySpan<byte> frame, bool isLast)
     {
         if (!_client.IsOpen)
-            return;
-        _client.BeginOutput();
-        if (frame.IsEmpty || !_client.AcceptsFrames || (frame.Length > LargeChangeBytes && _client.Shares.Turns.IsOver))
-        {
+            _feed.Live.Remove(follow);
+        else if (frame.IsEmpty || IsLate || _client.EventCapacity <= 0 || !_client.Shares.Meter.MayStep(TurnActivity.Notifying))
             MarkLate(follow, position);
-            return;
+        else
+        {
+            _client.BeginOutput();
+            Write(follow, frame, isLast);
+            _client.FlushOutput();
         }
-        Write(follow, frame, isLast);
-        _client.FlushOutput();
     }
 
-    private void Write(RowFollow follow, ReadOnlySpan<byte> frame, bool isLast)
+    /// <summary>Tells the client that a follow continues at the applied version, because the changes before it were dropped.</summary>
+    public void WriteGap(RowFollow follow) => WriteFollowing(follow.Id, _client.Sessions.LastZxid, false);
+
+    public void Write(RowFollow follow, ReadOnlySpan<byte> frame, bool isLast)
     {
         int start = _client.Out.Length;
         var to = _client.Out.Take(frame.Length);
@@ -247,51 +249,34 @@ internal sealed class ConnectionFollows
         _client.EndFrame(start);
     }
 
+    /// <summary>Hides a follow from changes. It reads the recent changes instead, so it costs a change nothing.</summary>
     private void MarkLate(RowFollow follow, long next)
     {
-        follow.Next = next;
-        _feed.Follows.Suspend(follow);
-        _late.Enqueue(follow);
-        _client.Shares.Backlog.Add(_client);
+        follow.Index?.Remove(follow);
+        (_late ??= new(_client, this)).Add(follow, next);
+        _client.ScheduleCatchUp();
     }
 
-    /// <summary>Sends the changes that late follows have missed. Must not be called while a version is half applied.</summary>
-    /// <returns><see langword="true"/> if all follows have caught up with the applied version.</returns>
-    public bool SendLate()
+    /// <summary>Takes the last frame out of the output if it would overtake changes that it reflects (watches.md §1).</summary>
+    /// <returns><see langword="false"/> if the frame may be sent now.</returns>
+    public bool TryHoldReply(int start)
     {
-        while (_client.IsOpen && _late.TryPeek(out var follow))
-        {
-            if (!follow.IsRemoved && !SendLate(follow))
-                return false;
-            _late.Dequeue();
-            if (!follow.IsRemoved)
-                _feed.Follows.Resume(follow);
-        }
+        bool isHeld = IsLate;
+        Mutants.Swap(Mutant.ReplyPassesLateChanges, ref isHeld, false);
+        if (!isHeld)
+            return false;
+        _late!.Hold(_client.Out.Written[start..]);
+        _client.Out.Length = start;
         return true;
     }
 
-    private bool SendLate(RowFollow follow)
+    /// <summary>Sends the changes that late follows have missed, and the replies between them.</summary>
+    public void SendLate()
     {
-        var recent = _feed.Recent;
-        while (_client.MayWriteFrames())
-        {
-            if (!recent.Has(follow.Next))
-            {
-                WriteFollowing(follow.Id, _client.Sessions.LastZxid, false);
-                return true;
-            }
-            int skips = SkipsPerStep;
-            follow.Next = recent.Find(follow.Range, follow.Next, ref skips);
-            _client.Shares.Turns.Spend((SkipsPerStep - skips) * SkipBytes);
-            _client.Shares.Meter.Spend((SkipsPerStep - skips) * Work.Visit);
-            if (skips == 0)
-                continue;
-            if (follow.Next == recent.End)
-                return true;
-            Write(follow, recent.FrameAt(follow.Next), recent.EndsVersion(follow.Range, follow.Next));
-            follow.Next = recent.After(follow.Next);
-        }
-        return false;
+        if (!_client.Sessions.IsApplying)
+            _feed.CompleteVersion();
+        if (_late?.Continue() == true)
+            _late = null;
     }
 
     /// <summary>The name is kept twice: by the range, and by the index of primitives.</summary>

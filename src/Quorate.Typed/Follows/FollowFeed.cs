@@ -2,54 +2,47 @@ using Quorate.Primitives;
 
 namespace Quorate.Typed;
 
-/// <summary>
-/// Delivers the changes of one partition to its follows in log order. The last change of each version in a range is marked, so that a
-/// client can tell when the version is complete (primitives.md §6).
-/// </summary>
+/// <summary>Delivers the changes of one partition, while they are applied, to the follows that are not late.</summary>
 internal sealed class FollowFeed
 {
-    private readonly List<FollowedRange> _found = [];
-    private readonly List<FollowedRange> _held = [];
+    private readonly ChangeHistory _history;
+    private readonly TurnMeter _meter;
 
-    public FollowFeed(ChangeHistory history)
+    public FollowFeed(ChangeHistory history, TurnMeter meter)
     {
-        Recent = history.Recent;
-        Follows = new RowFollows(history);
-        history.BeforeVersion = CompleteVersion;
+        (_history, _meter) = (history, meter);
+        Live = new FollowIndex(meter, Deliver);
+        history.BeforeVersion = Live.CompleteVersion;
     }
 
-    public RecentChanges Recent { get; }
-    public RowFollows Follows { get; }
+    public RecentChanges Recent => _history.Recent;
 
-    public void Add(in RowChange change)
+    /// <summary>Gets the follows that are confirmed and not late.</summary>
+    public FollowIndex Live { get; }
+
+    public int Count { get; private set; }
+
+    /// <summary>Creates a follow that is in no index yet.</summary>
+    public RowFollow Add(ConnectionFollows client, long id, FollowedRange range, long applied)
     {
-        if (change.Position is not { } position)
-            return;
-        _found.Clear();
-        Follows.Find(change, _found);
-        foreach (var range in _found)
-        {
-            if (range.Held >= 0)
-                Deliver(range, isLast: false);
-            else
-                _held.Add(range);
-            range.Held = position;
-        }
+        Count++;
+        return new RowFollow(client, id, range, _history.AddFollow(range.PrimitiveId, applied));
+    }
+
+    public void Remove(RowFollow follow)
+    {
+        follow.IsRemoved = true;
+        Count--;
+        _history.RemoveFollow(follow.History);
+        follow.Index?.Remove(follow);
     }
 
     /// <summary>Ends the version that was applied last. Afterward every follow has received all of it, or is late.</summary>
-    public void CompleteVersion()
-    {
-        foreach (var range in _held)
-        {
-            Deliver(range, isLast: true);
-            range.Held = -1;
-        }
-        _held.Clear();
-    }
+    public void CompleteVersion() => Live.CompleteVersion();
 
     private void Deliver(FollowedRange range, bool isLast)
     {
+        var enclosing = _meter.Current;
         // One version may change more rows than the recent changes hold, so the held change may have been dropped.
         var frame = Recent.Has(range.Held) ? Recent.FrameAt(range.Held) : default;
         for (int i = 0; i < range.Follows.Count; )
@@ -59,5 +52,6 @@ internal sealed class FollowFeed
             if (follow.ListIndex == i)
                 i++; // otherwise it became late, and another follow has moved to this index
         }
+        _meter.Resume(enclosing);
     }
 }

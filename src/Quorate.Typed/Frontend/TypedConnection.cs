@@ -22,6 +22,11 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 
     private readonly Queue<long> _pings = new();
     private long _confirmedInHello;
+
+    // The unhandled input that was searched for pings while the connection waited for its turn, and the pings that were found in it.
+    private int _searchedBytes;
+    private int _earlyPings;
+    private bool _isFollowNext;
     private string _clientName = "";
     private ClientProcess _process = ClientProcess.Unknown;
     private byte[]? _author;
@@ -98,22 +103,39 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     private int HandleFrames(ReadOnlySpan<byte> bytes)
     {
         BeginTurn();
-        _reads.SendLateWatches();
+
         _messages?.Resume();
         _reads.AnswerWaiting();
         _commands.ForwardDelayed();
         int used = 0;
         while (_stage < Stage.Ending && HandleNextFrame(bytes[used..], out int consumed))
             used += consumed;
+        LookAhead(bytes[used..], used);
         if (_stage == Stage.Handshaking && used < bytes.Length)
             Pause(Hold.Handshake);
         if (Access.MustPause(bytes.Length - used))
             Pause(Hold.Handshake);
         TouchIfArriving(bytes.Length - used);
         HoldInput(bytes.Length - used);
-        _turnGranted = false;
-        Flush();
+        EndInput();
         return _stage >= Stage.Ending ? bytes.Length : used;
+    }
+
+    /// <summary>Handles the pings among the frames that wait for the connection's turn, because the client's locks depend on them.</summary>
+    private void LookAhead(ReadOnlySpan<byte> unhandled, int used)
+    {
+        _searchedBytes = Math.Max(0, _searchedBytes - used);
+        _isFollowNext = TypedFrames.Next(unhandled, out _) is [(byte)ClientFrame.Follow, ..];
+        while (WaitsForTurn && IsOpen && TypedFrames.Next(unhandled[_searchedBytes..], out _) is { IsEmpty: false } frame)
+        {
+            _shares.Meter.Spend(Work.Visit);
+            _searchedBytes += sizeof(int) + frame.Length;
+            var r = new ByteReader(frame);
+            if ((ClientFrame)r.Byte() != ClientFrame.Ping || r.Remaining != sizeof(long))
+                continue;
+            _earlyPings++;
+            Ping(r.Int64());
+        }
     }
 
     /// <returns><see langword="false"/> if the next frame is incomplete or must stay unread for now.</returns>
@@ -380,15 +402,23 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         long id = r.Int64();
         if (r.Failed || !r.AtEnd)
             return false;
+        if (_earlyPings > 0)
+            _earlyPings--;
+        else
+            Ping(id);
+        return true;
+    }
+
+    private void Ping(long id)
+    {
         if (_pings.Count == MaxPings)
         {
             RefuseFrame(ClientFrame.Ping, id, AnswerCode.Busy, "too many pings of this client are waiting for a response");
-            return true;
+            return;
         }
         Pacing?.Trim();
         _pings.Enqueue(id);
         _sessions.Ping(this);
-        return true;
     }
 
     public override void OnKept(long token)
@@ -399,7 +429,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         int start = TypedFrames.Begin(Out, (byte)MemberFrame.Pong);
         Out.Int64(id);
         EndFrame(start);
-        Flush();
+        Flush(isUrgent: true);
     }
 
     private bool HandleBye(ref ByteReader r)
@@ -444,11 +474,23 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 
     private protected override bool IsBehind => WaitsForLink || _messages is { IsLate: true } || _reads.HasLateChanges;
 
-    /// <summary>Defers the work to <see cref="OnBytes"/>, because rows must not be read while a version is half applied.</summary>
+    private protected override long BehindBytes => _reads.HeldBytes;
+
+    internal override bool IsFallingBehind => _reads.IsFallingBehind;
+
     private protected override void CatchUp()
     {
+        try
+        {
+            _reads.SendLate(_isFollowNext);
+        }
+        catch (Exception broken) when (_sessions.TryContain(broken))
+        {
+            return; // the partition has failed, and disconnects all its clients
+        }
+        if (!WaitsForTurn && (WaitsForLink || _messages is { IsLate: true } || _reads.HasDue))
+            _connection.Again();
         WaitsForLink = false;
-        _connection.Again();
     }
 
     private protected override void OnLeft()

@@ -9,12 +9,11 @@ namespace Quorate.Typed;
 /// </summary>
 internal sealed class TypedFrontend : IFrontend, IRowWatcher
 {
-    /// <summary>The number of watches of closed connections that are removed in one turn.</summary>
-    private const int RemovalsPerTurn = 4096;
-
     private readonly ISessions _sessions;
     private readonly List<TypedConnection> _clients = [];
-    private readonly Queue<RowWatch> _watchesToRemove = new();
+
+    /// <summary>Each function removes the next watch or follow of a closed connection, and returns false if none was left.</summary>
+    private readonly Queue<Func<bool>> _removals = new();
     private long _addressesVersion;
 
     /// <param name="shares">The budgets that are shared with the ZooKeeper frontend, which polls them.</param>
@@ -24,7 +23,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         _sessions = sessions;
         Shares = shares;
         Cluster = cluster;
-        Feed = new(space.History);
+        Feed = new(space.History, shares.Meter);
         HistoryKeeper = new(space, sessions, shares.Memory, cluster);
         HistoryKeeper.ShareBudgets();
         PeerWatchers = new(cluster);
@@ -46,7 +45,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     }
 
     public int ConnectionCount => _clients.Count;
-    public int WatchCount => Watches.Count + Feed.Follows.Count;
+    public int WatchCount => Watches.Count + Feed.Count;
 
     /// <summary>
     /// Gets how long a new client should pause if it is idle when it loses this member (primitives.md §5). It grows by a millisecond for
@@ -93,11 +92,14 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         for (var watch = Watches.Find(change.Kind, change.Name, change.Key); watch is not null; )
         {
             var next = watch.Next;
+            Shares.Meter.Spend(Work.Visit);
             watch.Client.Notify(watch, change);
             watch = next;
         }
-        Feed.Add(change);
+        Feed.Live.Pass(change);
     }
+
+    public bool IsCongested => Shares.Turns.IsCongested;
 
     /// <summary>Does nothing, because typed clients do not receive events of the ZooKeeper tree.</summary>
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
@@ -117,8 +119,9 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
             Feed.CompleteVersion();
             HistoryKeeper.Poll(now);
         }
-        for (int left = RemovalsPerTurn; left > 0 && _watchesToRemove.TryDequeue(out var watch); left--)
-            Watches.Remove(watch);
+        while (_removals.Count > 0 && Shares.Meter.TrySpend(TurnActivity.Upkeep, Work.Change))
+            if (!_removals.Peek()())
+                _removals.Dequeue();
         if (LockWaits.Count > 0 && _sessions.Serving && !_sessions.IsApplying)
             foreach (var waits in LockWaits.ToArray())
                 waits.Resume(now.Micros);
@@ -136,7 +139,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     }
 
     public long NextWake =>
-        _watchesToRemove.Count > 0
+        _removals.Count > 0
             ? 0
             : Math.Min(
                 Math.Min(PeerWatchers.NextWake, HistoryKeeper.NextWake),
@@ -158,11 +161,17 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
             Metrics.Connections--;
     }
 
-    /// <summary>Queues the watches of a closed connection for removal, which is spread over several turns.</summary>
-    internal void RemoveLater(IEnumerable<RowWatch> watches)
+    /// <summary>Queues the watches or follows of a closed connection for removal, which is spread over several turns.</summary>
+    internal void RemoveLater<T>(IEnumerable<T> items, Action<T> remove)
     {
-        foreach (var watch in watches)
-            _watchesToRemove.Enqueue(watch);
+        var remaining = items.GetEnumerator();
+        _removals.Enqueue(() =>
+        {
+            bool hasNext = remaining.MoveNext();
+            if (hasNext)
+                remove(remaining.Current);
+            return hasNext;
+        });
         _sessions.OnFrontendWork();
     }
 }

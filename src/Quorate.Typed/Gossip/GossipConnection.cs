@@ -66,7 +66,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         int used = _rewritten = 0;
         for (int left = MaxFramesPerTurn; !_isClosed && !_access.IsLoggingIn; left--)
         {
-            if (left == 0 || _rewritten > Limits.TurnBytes || connection.Unsent > MaxUnsent)
+            if (left == 0 || _rewritten > Limits.MaxEntryBytes || connection.Unsent > MaxUnsent)
             {
                 connection.Again();
                 break;
@@ -174,7 +174,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         else if (kind == GossipFrame.Inventory)
         {
             Core!.State.Listing.Answer(r.Bytes(r.Remaining), _access.ReadablePrefixes, answer);
-            _rewritten += Limits.TurnBytes / 4; // a short page can have visited many rows
+            _rewritten += Limits.MaxEntryBytes / 4; // a short page can have visited many rows
         }
         else if (
             !Groups!.Execute(
@@ -232,7 +232,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     }
 
     /// <summary>Gets a value indicating whether watches must wait because too much output is unread.</summary>
-    internal bool IsBehind => own.Unsent > MaxUnsent || shares.Backlog.IsFlooded;
+    internal bool IsBehind => own.Unsent > MaxUnsent;
 
     internal void Answer(long id, Action<ByteWriter> write)
     {
@@ -240,7 +240,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         int start = Begin(own.Output, GossipFrame.Watch, id);
         own.Output.Byte((byte)AnswerCode.Done);
         write(own.Output);
-        shares.Backlog.Wrote(own.Output.Length - start);
+
         Meter();
         TypedFrames.End(own.Output, start);
         own.Flush();

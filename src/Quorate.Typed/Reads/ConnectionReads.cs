@@ -23,10 +23,20 @@ internal sealed class ConnectionReads(TypedConnection client)
     private ConnectionFollows? _follows;
 
     /// <summary>Gets a value indicating whether changes are held back until the client has read more of its output.</summary>
-    public bool HasLateChanges => _watches is { IsLate: true } || HasLateFollows;
+    public bool HasLateChanges => _watches is { IsLate: true } || _follows is { IsLate: true };
 
-    /// <summary>Gets a value indicating whether a reply would overtake changes that it reflects (watches.md §1).</summary>
-    public bool HasLateFollows => _follows is { IsLate: true };
+    public bool IsFallingBehind => _follows is { IsFallingBehind: true };
+
+    /// <summary>Gets the memory of the replies that wait for late follows.</summary>
+    public long HeldBytes => _follows?.HeldBytes ?? 0;
+
+    /// <summary>Gets a value indicating whether no further reply may wait for late follows.</summary>
+    public bool HoldsTooMuch => HeldBytes > client.Shares.Backlog.EventCapacity;
+
+    /// <summary>Gets a value indicating whether a waiting frame can be answered as soon as the connection has a turn.</summary>
+    public bool HasDue => IsDue(_waiting) && !HoldsTooMuch;
+
+    public bool HasDueFollow => HasDue && (ClientFrame)_waiting.Frame[0] == ClientFrame.Follow;
 
     private bool IsAnyWaiting => !_waiting.IsEmpty || _urgent is { IsEmpty: false };
 
@@ -58,8 +68,8 @@ internal sealed class ConnectionReads(TypedConnection client)
         return true;
     }
 
-    /// <summary>A paced connection is read while its output is full, so its replies must wait for capacity and for late follows.</summary>
-    private bool WaitsForLink() => client.Pacing is not null && (_follows?.SendLate() == false || !client.MayWriteFrames());
+    /// <summary>A connection is read while it holds replies, or has paced output, so further replies must wait for capacity.</summary>
+    private bool WaitsForLink() => HoldsTooMuch || (client.Pacing is not null && !client.MayWriteFrames());
 
     private void Park(WaitingReads queue, ReadOnlySpan<byte> frame, long id, bool needsIndex)
     {
@@ -141,12 +151,12 @@ internal sealed class ConnectionReads(TypedConnection client)
         client.FlushOutput();
     }
 
-    /// <summary>Answers the reads whose read index has been applied, as far as the turn's budget allows. Late follows go first.</summary>
+    /// <summary>Answers the reads whose read index has been applied, as far as the turn's budget allows. </summary>
     public void AnswerWaiting()
     {
         while (_urgent is { } urgent && IsDue(urgent) && client.MayWriteUrgentFrames())
             AnswerFirst(urgent);
-        while (_follows?.SendLate() != false && IsDue(_waiting) && client.MayWriteFrames())
+        while (HasDue && client.MayWriteFrames())
             AnswerFirst(_waiting);
     }
 
@@ -225,18 +235,27 @@ internal sealed class ConnectionReads(TypedConnection client)
             client.LockWaits.AddRead(key, frame, since != 0 ? since : client.Sessions.Now.Micros, firstVersion);
             return true;
         }
-        bool mayPassChanges = client.Pacing is not null && PacedFrames.IsUrgent(asked); // it has not waited for late follows
+        bool isUrgent = client.Pacing is not null && PacedFrames.IsUrgent(asked);
+        bool mayPassChanges = isUrgent; // it does not wait for late follows
         Mutants.Swap(Mutant.UrgentReplyUnmarked, ref mayPassChanges, false);
         if (mayPassChanges)
             client.Out.Array[start + sizeof(int)] = (byte)PacingFrame.UrgentReply;
-        client.EndFrame(start);
+        if (isUrgent || _follows?.TryHoldReply(start) != true)
+            client.EndFrame(start);
         TurnParts.Complete(TimedOperation.TypedRead, since != 0 ? since : arrivedAt);
         return true;
     }
 
     public void OnInterestsApplied(AnswerCode code) => _follows!.Interests.OnApplied(code);
 
-    public void SendLateWatches() => _watches?.SendLate();
+    /// <param name="expectsFollows">Whether more follows are about to resume. One pass over the missed changes then serves all.</param>
+    public void SendLate(bool expectsFollows)
+    {
+        if (!client.Sessions.IsApplying) // rows must not be read while a version is half applied
+            _watches?.SendLate();
+        if (!expectsFollows && !HasDueFollow)
+            _follows?.SendLate();
+    }
 
     public void Close()
     {

@@ -100,9 +100,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
 
     private bool MayReply()
     {
-        bool isLate = reads.HasLateFollows;
-        Mutants.Swap(Mutant.ReplyPassesLateChanges, ref isLate, false);
-        return client.AcceptsFrames && !isLate;
+        return client.AcceptsFrames && !reads.HoldsTooMuch;
     }
 
     private bool IsBlocked(in Entry entry) =>

@@ -58,13 +58,13 @@ internal sealed class ConnectionWatches(FramedConnection client)
         return true;
     }
 
-    /// <summary>Sends a change that is being applied, or marks the watch as late if the client has too much unread output.</summary>
+    /// <summary>Sends a change that is being applied, or marks the watch as late if it cannot be written now.</summary>
     public void Notify(RowWatch watch, in RowChange change)
     {
         if (!client.IsOpen || watch.IsLate)
             return;
         client.BeginOutput();
-        if (IsUrgent(watch) ? client.AcceptsUrgentFrames : client.AcceptsFrames)
+        if (HasCapacityFor(watch) && client.Shares.Meter.TrySpend(TurnActivity.Notifying, Work.Lookup + change.Value.Length))
         {
             Write(watch, change.Version, change.Exists, change.Version, change.Value);
             client.FlushOutput();
@@ -76,19 +76,19 @@ internal sealed class ConnectionWatches(FramedConnection client)
 #endif
         watch.IsLate = true;
         _late.Enqueue(watch);
-        client.Shares.Backlog.Add(client);
+        client.ScheduleCatchUp();
     }
 
     /// <summary>Sends the current state of each late watch, as far as the turn's budget allows.</summary>
     public void SendLate()
     {
-        while (client.IsOpen && _late.Count > 0 && (IsUrgent(_late.Peek()) ? client.MayWriteUrgentFrames() : client.MayWriteFrames()))
+        while (client.IsOpen && _late.Count > 0 && HasCapacityFor(_late.Peek()) && client.MayCatchUp())
         {
             var watch = _late.Dequeue();
             if (watch.IsRemoved)
                 continue;
             watch.IsLate = false;
-            client.CountRequest();
+
             WriteCurrent(watch);
         }
     }
@@ -96,8 +96,10 @@ internal sealed class ConnectionWatches(FramedConnection client)
     public void Close()
     {
         client.Frontend.Metrics.Watches -= _watches.Count;
-        client.Frontend.RemoveLater(_watches.Values);
+        client.Frontend.RemoveLater(_watches.Values, client.Frontend.Watches.Remove);
     }
+
+    private bool HasCapacityFor(RowWatch watch) => IsUrgent(watch) ? client.AcceptsUrgentFrames : client.EventCapacity > 0;
 
     private void WriteCurrent(RowWatch watch)
     {

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Text;
 using Quorate.Primitives.Tree;
 using Quorate.Runtime.Frontends;
@@ -14,6 +13,10 @@ internal sealed class ConnectionIdentities
     private readonly ReplyingConnection _client;
     private readonly ConnectionAudit? _audit;
     private SaslExchange? _sasl;
+
+    /// <summary>The first <see cref="_loaded"/> identities. A client that reads only public nodes needs no set.</summary>
+    private IdentitySet? _set;
+    private int _loaded = -1;
 
     public ConnectionIdentities(ReplyingConnection client, ConnectionAudit? audit, byte[] initial)
     {
@@ -36,16 +39,18 @@ internal sealed class ConnectionIdentities
 
     private AuthenticationRules Rules => _client.Frontend.Options.Authentication;
 
-    /// <summary>Checks access with the first <paramref name="count"/> identities, which are the same bytes with a smaller count.</summary>
-    public bool Allows(int access, int perms, ushort count)
+    /// <summary>Checks access with the first <paramref name="count"/> identities.</summary>
+    public bool Allows(int access, int perms, ushort count) => Allows(_client.Frontend.Tree.ListOf(access), perms, count);
+
+    /// <inheritdoc cref="Allows(int, int, ushort)"/>
+    public bool Allows(in AccessList list, int perms, ushort count)
     {
         var tree = _client.Frontend.Tree;
-        if (count == Count)
-            return tree.Allows(access, perms, Encoded);
-        BinaryPrimitives.WriteUInt16LittleEndian(Encoded, count);
-        bool allowed = tree.Allows(access, perms, Encoded);
-        BinaryPrimitives.WriteUInt16LittleEndian(Encoded, Count);
-        return allowed;
+        if (tree.AllowsEveryone(list, perms))
+            return true;
+        if (_loaded != count)
+            tree.Load(_set ??= new(), Encoded, _loaded = count);
+        return (_set!.PermsIn(list, Encoded, tree.Meter) & perms) != 0;
     }
 
     /// <summary>Answers an auth request.</summary>
@@ -143,7 +148,8 @@ internal sealed class ConnectionIdentities
 
     private void Set(byte[] identities)
     {
-        Encoded = identities;
+        _client.Frontend.Tree.Meter.Spend(identities.Length);
+        (Encoded, _loaded) = (identities, -1);
         Count = Identities.CountOf(identities);
         IsAdmitted = Rules.Admits(identities, _client.IsSecure);
     }

@@ -8,9 +8,6 @@ namespace Quorate.ZooKeeper;
 /// </summary>
 internal sealed class ConnectionReads(ReplyingConnection client, ConnectionIdentities identities, ConnectionWatches watches)
 {
-    /// <summary>The data size up to which a response is written at once, regardless of unsent output.</summary>
-    private const int ShortData = 64 * 1024;
-
     private readonly ZooKeeperFrontend _frontend = client.Frontend;
 
     /// <summary>Answers a read, a sync or a request about watches. Returns false for any other operation.</summary>
@@ -96,8 +93,10 @@ internal sealed class ConnectionReads(ReplyingConnection client, ConnectionIdent
             client.Reply(xid, ErrorCode.NoNode);
         else if (op == OpCode.GetAllChildrenNumber)
             CountBelow(xid, node, path.IsEmpty);
+        else if (op == OpCode.GetAcl)
+            GetAcl(xid, node, identityCount, r.Rest);
         else if (!TryBeginLongRead(xid, op, node))
-            WriteReply(xid, op, node, identityCount, r.Rest);
+            WriteReply(xid, op, node);
     }
 
     /// <summary>Begins a response in slices if the node has many children, or more data than the output can take at once.</summary>
@@ -106,8 +105,8 @@ internal sealed class ConnectionReads(ReplyingConnection client, ConnectionIdent
         var tree = _frontend.Tree;
         bool isLong = op switch
         {
-            OpCode.GetChildren or OpCode.GetChildren2 => tree.ChildCount(node) >= LongAnswer.ManyRows,
-            OpCode.GetData => tree.Data(node).Length > ShortData && !client.HasCapacityFor(tree.Data(node).Length),
+            OpCode.GetChildren or OpCode.GetChildren2 => tree.ChildCount(node) >= LongAnswer.ManyRows || HasLongNames(node),
+            OpCode.GetData => tree.Data(node).Length > LongAnswer.ShortBytes && !client.HasCapacityFor(tree.Data(node).Length),
             _ => false,
         };
         if (!isLong)
@@ -121,13 +120,37 @@ internal sealed class ConnectionReads(ReplyingConnection client, ConnectionIdent
         return true;
     }
 
-    private void WriteReply(int xid, int op, int node, ushort identityCount, ReadOnlySpan<byte> afterRequest)
+    private bool HasLongNames(int node)
+    {
+        var tree = _frontend.Tree;
+        long bytes = 0;
+        for (int child = tree.FirstChild(node); child != 0; child = tree.NextSibling(child))
+            bytes += tree.Name(child).Length;
+        return bytes > LongAnswer.ShortBytes;
+    }
+
+    private void WriteReply(int xid, int op, int node)
     {
         int frame = client.BeginReply(xid);
-        WriteNode(op, node, identityCount);
-        if (op == OpCode.GetAcl && afterRequest.SequenceEqual(OpCode.OwnerRequest))
-            client.Out.JuteLong(_frontend.Tree.OwnerOf(node));
+        WriteNode(op, node);
         client.EndReply(frame);
+    }
+
+    /// <summary>Answers getACL. Digests are masked unless the client has the Admin permission (zookeeper.md §2.5).</summary>
+    private void GetAcl(int xid, int node, ushort identityCount, ReadOnlySpan<byte> afterRequest)
+    {
+        var tree = _frontend.Tree;
+        var list = tree.ListOf(tree.Access(node));
+        long? owner = afterRequest.SequenceEqual(OpCode.OwnerRequest) ? tree.OwnerOf(node) : null;
+        var reply = new AclReply(list.Bytes, !identities.Allows(list, TreePerms.Admin, identityCount), tree.Stat(node), owner);
+        if (list.Bytes.Length <= LongAnswer.ShortBytes)
+        {
+            reply.Write(client.Out, xid, client.LastZxid);
+            return;
+        }
+        var answer = new LongAcl(reply);
+        answer.SetHeader(xid, client.LastZxid);
+        client.AddLongResponse(answer);
     }
 
     private LongRead BeginRead(int xid, bool multi)
@@ -138,7 +161,7 @@ internal sealed class ConnectionReads(ReplyingConnection client, ConnectionIdent
         return read;
     }
 
-    private void WriteNode(int op, int node, ushort identityCount)
+    private void WriteNode(int op, int node)
     {
         var w = client.Out;
         var tree = _frontend.Tree;
@@ -154,9 +177,6 @@ internal sealed class ConnectionReads(ReplyingConnection client, ConnectionIdent
             case OpCode.GetChildren or OpCode.GetChildren2:
                 WriteChildren(node);
                 break;
-            case OpCode.GetAcl:
-                WriteAcl(tree.Access(node), identityCount);
-                break;
         }
         if (op != OpCode.GetChildren)
             WriteStat(node);
@@ -171,29 +191,6 @@ internal sealed class ConnectionReads(ReplyingConnection client, ConnectionIdent
         w.JuteInt(children.Length);
         foreach (int child in children)
             w.JuteBuffer(_frontend.Tree.Name(child));
-    }
-
-    /// <summary>Writes an access list. Digests are masked unless the client has the Admin permission (zookeeper.md §2.5).</summary>
-    private void WriteAcl(int access, ushort identityCount)
-    {
-        var w = client.Out;
-        bool masked = !identities.Allows(access, TreePerms.Admin, identityCount);
-        var acl = _frontend.Tree.Acl(access);
-        w.JuteInt(acl.Count);
-        while (acl.Next())
-        {
-            w.JuteInt(acl.Perms);
-            w.JuteBuffer(acl.Scheme);
-            int colon = masked && acl.Scheme.SequenceEqual("digest"u8) ? acl.Id.IndexOf((byte)':') : -1;
-            if (colon < 0)
-            {
-                w.JuteBuffer(acl.Id);
-                continue;
-            }
-            w.JuteInt(colon + 2);
-            w.Bytes(acl.Id[..(colon + 1)]);
-            w.Byte((byte)'x');
-        }
     }
 
     /// <summary>
@@ -220,6 +217,7 @@ internal sealed class ConnectionReads(ReplyingConnection client, ConnectionIdent
                 client.Reply(xid, ErrorCode.MarshallingError);
                 return;
             }
+            tree.Meter.Spend(Work.Lookup);
             int node = tree.Find(path);
             if (node == 0)
                 read.AddError(ErrorCode.NoNode);

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text;
 using Quorate.Primitives.Tree;
 using Quorate.Runtime.Frontends;
-using Quorate.Runtime.Memory;
 
 namespace Quorate.ZooKeeper;
 
@@ -20,29 +19,28 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
     private readonly ConnectionIdentities _identities;
     private readonly ConnectionAudit? _audit;
     private bool _inputEnded; // nothing is read after a close or an unknown operation
-    private long _pingDueAt = Instant.Never; // while a large request is arriving
+    private long _pingDueAt = Instant.Never; // while a large request is arriving, or a request waits for its turn
 
     // An idle connection needs none of these, so each is created on first use.
     private ConnectionHandshake? _handshake;
     private ConnectionReads? _reads;
     private ParkQueue? _queue;
 #if MUTANTS
-    private readonly ByteWriter _lateEvents = new();
+    private readonly ByteWriter _eventsAfterReply = new();
+
+    private protected override ByteWriter OutputForEvents =>
+        Mutants.On(Mutant.EventAfterReply) && HasQueued ? _eventsAfterReply : base.OutputForEvents;
 #endif
 
     internal ZooKeeperConnection(ZooKeeperFrontend frontend, Connection connection, ISessions sessions, int slot, long now)
-        : base(frontend, connection, sessions, now)
+        : base(frontend, connection, sessions, slot, now)
     {
-        Slot = slot;
         (Address, byte[] identities) = frontend.IdentityOf(ClientAddress.HostOf(connection.RemoteAddress));
         _audit = frontend.Audit is null ? null : new ConnectionAudit(frontend.Audit, connection);
         _identities = new ConnectionIdentities(this, _audit, frontend.Options.Authentication.WithCertificate(identities, connection));
     }
 
     public override Quorate.Wire.ClientDescription Description => new("zookeeper", "", _identities.User, Remote);
-
-    /// <summary>Gets the number that identifies this connection in the watch table.</summary>
-    internal int Slot { get; }
 
     internal ConnectionSummary Summary => new(Remote, IsSecure, _connection.Reading, _queue?.Count ?? 0, Metrics.Received, Metrics.Sent);
 
@@ -96,18 +94,17 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
             _sessions.Touch(this);
 #endif
         used += ReadAhead(bytes[used..]);
-        if (TouchIfArriving(bytes.Length - used))
+        if (TouchIfArriving(bytes.Length - used) || (WaitsForTurn && _stage == Stage.Open))
             AnswerPendingPing();
         HoldInput(bytes.Length - used);
         UpdateReadAhead();
-        _turnGranted = false;
-        Flush();
+        EndInput();
         return _stage >= Stage.Ending || _inputEnded ? bytes.Length : used;
     }
 
     /// <summary>
-    /// Sends the reply to a ping that the client cannot send, because it is still sending a large request. Without any reply, it would
-    /// disconnect after two thirds of its timeout (links.md §5).
+    /// Sends the reply to a ping that the client cannot send, because it is still sending a large request, or that waits behind a
+    /// request. Without any reply, the client would disconnect after two thirds of its timeout (links.md §5).
     /// </summary>
     private void AnswerPendingPing()
     {
@@ -115,7 +112,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         if (_pingDueAt > now && _pingDueAt != Instant.Never)
             return;
         if (_pingDueAt <= now)
-            Reply(ReservedXid.Ping, ErrorCode.Ok);
+            AnswerPing();
         _pingDueAt = now + _timeout * Instant.MicrosPerMilli / 6;
     }
 
@@ -216,7 +213,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
             return bytes.Length;
         if (bytes.Length < 4)
             return 0;
-        if (IsBehind)
+        if (IsDeferredFull)
         {
             Pause(Hold.Answer);
             return 0;
@@ -227,13 +224,18 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
             RefuseFrame(length, bytes);
             return 0;
         }
-        if (bytes.Length - 4 < length || !MayContinue())
+        if (bytes.Length - 4 < length)
+            return 0;
+        bool isPing = !HasQueued && BinaryPrimitives.ReadInt32BigEndian(bytes[8..]) == OpCode.Ping;
+        if (!(isPing ? MayAnswerPing() : MayContinue()))
             return 0;
         _shares.Meter.Spend(Work.Request + length);
         if (!Dispatch(bytes.Slice(4, length)))
             return 0;
         _turnRequests++;
         _pingDueAt = Instant.Never;
+        if (isPing)
+            Flush(isUrgent: true);
         return 4 + length;
     }
 
@@ -308,7 +310,10 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         {
             request.Clear();
             Frontend.Scratch.Clear();
-            error = WriteTranslation.Translate(op, ref r, _identities.Encoded, request, Frontend.Scratch);
+            error =
+                _identities.Encoded.Length > _sessions.MaxRequestBytes
+                    ? ErrorCode.MarshallingError
+                    : WriteTranslation.Translate(op, ref r, _identities.Encoded, request, Frontend.Scratch);
             if (error == ErrorCode.Ok && request.Length > _sessions.MaxRequestBytes)
                 error = ErrorCode.MarshallingError;
         }
@@ -424,8 +429,9 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
     /// <summary>Writes one answer, or the first slice of one that is long.</summary>
     private void Answer(int xid, int op, int error, ReadOnlySpan<byte> body, long since, ushort identityCount)
     {
+        if (op != OpCode.Ping)
+            AwaitEvents();
         var output = Out;
-        var lastLong = LastLongResponse;
         int before = output.Length;
         if (error != ErrorCode.Ok)
             Reply(xid, error);
@@ -434,7 +440,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         if (_stage == Stage.Gone)
             return;
         Spend(output.Length - before);
-        if (LastLongResponse != lastLong)
+        if (NewLongResponse is not null)
             StartLongResponse(since);
         else
             CountAnswer(since, LastZxid, error == ErrorCode.Ok && op != OpCode.Ping ? TimedOperation.ZooKeeperRead : null);
@@ -448,7 +454,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         switch (op)
         {
             case OpCode.Ping:
-                Reply(ReservedXid.Ping, ErrorCode.Ok);
+                AnswerPing();
                 return;
             case OpCode.WhoAmI:
                 _identities.WhoAmI(xid, identityCount);
@@ -463,7 +469,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
                 Reply(xid, ErrorCode.BadArguments);
                 return;
         }
-        _reads ??= new ConnectionReads(this, _identities, new ConnectionWatches(this, Slot));
+        _reads ??= new ConnectionReads(this, _identities, new ConnectionWatches(this));
         if (_reads.TryAnswer(xid, op, ref r, identityCount))
             return;
         Out.HeaderFrame(xid, -1, ErrorCode.Unimplemented);
@@ -484,12 +490,7 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         Rules.Reached(Rule.ParkedAnsweredBeforeAWrite, _queue is { Count: > 0 } parked && parked.Head.Kind != ParkedKind.Write);
         BeginTurn();
         while (_queue is { Count: > 0 } queue && queue.Head.Kind != ParkedKind.Write && _stage == Stage.Open)
-        {
-            if (_shares.Backlog.IsOverrun)
-                Disconnect(Severity.Warning, ClientMemory.OutputFull);
-            else
-                AnswerHead(queue);
-        }
+            AnswerHead(queue);
         Flush();
     }
 
@@ -506,13 +507,14 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         Invariant.That(isHead, "FaceQueueOrder", "a write was applied that is not the queue's head");
         var write = _queue!.Head;
         _queue.RemoveHead();
+        AwaitEvents();
         if (write.Op == OpCode.CloseSession)
         {
             Out.HeaderFrame(write.Xid, zxid, ErrorCode.Ok);
             CountAnswer(write.Since, zxid);
             _stage = Stage.Ending;
             if (IsBehind)
-                _sessions.Gone(this); // earlier long responses are still sent
+                _sessions.Gone(this); // earlier events and long responses are still sent
             else
                 End();
             return;
@@ -521,8 +523,8 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         WriteAnswer.Write(Out, write.Xid, zxid, result);
         CountAnswer(write.Since, zxid, TimedOperation.ZooKeeperWrite);
 #if MUTANTS
-        Out.Bytes(_lateEvents.Written);
-        _lateEvents.Clear();
+        Out.Bytes(_eventsAfterReply.Written);
+        _eventsAfterReply.Clear();
 #endif
         Drain();
         Flush();
@@ -541,26 +543,11 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
     }
 
     /// <summary>Checks whether the connection's current identities may receive an event.</summary>
-    internal bool MayReceiveEvent(int access)
+    internal bool MayReceiveEvent(in AccessList access)
     {
-        if (_stage != Stage.Open)
-            return false;
-        bool isAllowed = Frontend.Tree.Allows(access, TreePerms.Read, _identities.Encoded);
+        bool isAllowed = _identities.Allows(access, TreePerms.Read, _identities.Count);
         Mutants.Swap(Mutant.EventUnfiltered, ref isAllowed, true);
         return isAllowed;
-    }
-
-    internal void SendEvent(ReadOnlySpan<byte> frame)
-    {
-        BeginTurn();
-        var into = Out;
-        Mutants.Swap(Mutant.EventInsideList, ref into, _connection.Output);
-#if MUTANTS
-        Mutants.Swap(Mutant.EventAfterReply, ref into, _lateEvents, when: HasQueued);
-#endif
-        into.Bytes(frame);
-        Metrics.CountFrame();
-        Flush();
     }
 
     private void ReturnQueue()

@@ -6,26 +6,21 @@ namespace Quorate.ZooKeeper;
 
 /// <summary>
 /// The ZooKeeper frontend. It creates a <see cref="ZooKeeperConnection"/> for each client, owns their shared state (watches, pooled queues,
-/// metrics), and delivers the tree's events. Events are written while a transaction is applied, before any reply that reflects it
-/// (sessions.md §7.5).
+/// metrics), and delivers the tree's events. Each event is written before any reply that reflects it (sessions.md §7.5).
 /// </summary>
 internal sealed class ZooKeeperFrontend : IFrontend
 {
-    /// <summary>
-    /// The maximum number of watches of closed connections that one turn removes. A slot is reused only after all its watches are gone.
-    /// </summary>
-    private const int MaxRemovedPerTurn = 4096;
-
     private readonly ISessions _sessions;
     private readonly IEnsemble? _ensemble;
     private readonly List<ZooKeeperConnection?> _slots = [];
-    private readonly List<ZooKeeperConnection> _overrun = [];
+
     private readonly List<int> _freeSlots = [];
+
+    /// <summary>The slots of closed connections. A slot is reused only after all its watches are gone.</summary>
     private readonly Queue<int> _leaving = new();
-    private int _removable = MaxRemovedPerTurn;
     private readonly Stack<ParkQueue> _spare = [];
     private readonly Stack<LongRead> _spareReads = [];
-    private readonly ByteWriter _event = new(256);
+
     private (string Written, string Address, byte[] Identities) _newestAddress = ("", "", []);
 
     public ZooKeeperFrontend(
@@ -50,6 +45,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
         Kerberos = options.Authentication.Kerberos is { } kerberos ? new KerberosLogins(kerberos) : null;
         Shares = new ClientResources(options, eventLog, sessions.Meter);
         Watches = new WatchTable(sessions.Meter, Shares.Memory);
+        Events = new EventDispatcher(this, sessions.Meter);
         FourLetters = new FourLetterWords(this, sessions, metrics);
     }
 
@@ -82,6 +78,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
 
     internal DataTree Tree { get; }
     internal WatchTable Watches { get; }
+    internal EventDispatcher Events { get; }
     internal FourLetterWords FourLetters { get; }
     internal Digests Digests { get; }
     internal KerberosLogins? Kerberos { get; }
@@ -121,27 +118,10 @@ internal sealed class ZooKeeperFrontend : IFrontend
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
     {
         Pages.Event(type, path);
-        var listeners = Watches.Fire(type, path);
-        if (listeners.IsEmpty)
-            return;
-        _event.Clear();
-        WriteEvent(_event, type, path, zxid);
-        foreach (int slot in listeners)
-        {
-            if (_slots[slot] is not { } client || !client.MayReceiveEvent(access))
-                continue;
-            if (Shares.Backlog.IsOverrun)
-                _overrun.Add(client);
-            else
-                client.SendEvent(_event.Written);
-            Shares.Backlog.Wrote(_event.Length);
-            Shares.Meter.Spend(Work.Visit + _event.Length);
-        }
-        // An event cannot wait. Disconnecting changes the watch table, so it follows the loop.
-        foreach (var client in _overrun)
-            client.Disconnect(Severity.Warning, ClientMemory.OutputFull);
-        _overrun.Clear();
+        Events.Add(type, path, zxid, access);
     }
+
+    public bool IsCongested => Events.IsCongested || Shares.Turns.IsCongested;
 
     /// <summary>Lets long responses retain what they need before a node or its children change (sessions.md §7.4).</summary>
     public void Changing(int row)
@@ -177,19 +157,20 @@ internal sealed class ZooKeeperFrontend : IFrontend
     public void Poll(Instant now)
     {
         ReadOnly?.Poll(now);
+        Events.Continue();
         Shares.Poll(now);
         Pages.DropIdle(now.Micros);
         if (_ensemble is not null && !Tree.IsRestoring && _ensemble.TryRead(out byte[]? text))
             UpdateEnsemble(text, now);
         Reconfig?.Poll(now);
         Kerberos?.Poll();
-        _removable = MaxRemovedPerTurn;
-        while (_leaving.Count > 0 && Watches.RemoveOwner(_leaving.Peek(), ref _removable))
+
+        while (_leaving.Count > 0 && Watches.RemoveOwner(_leaving.Peek()))
             _freeSlots.Add(_leaving.Dequeue());
     }
 
     public long NextWake =>
-        _leaving.Count > 0 || Kerberos is { IsDue: true }
+        _leaving.Count > 0 || Events.IsBehind || Kerberos is { IsDue: true }
             ? 0
             : Math.Min(Shares.NextWake, Math.Min(Reconfig?.NextWake ?? Instant.Never, ReadOnly?.NextWake ?? Instant.Never));
 
@@ -218,6 +199,9 @@ internal sealed class ZooKeeperFrontend : IFrontend
         w.JuteBuffer(path);
         w.EndFrame(frame);
     }
+
+    /// <summary>Returns the path in a frame of <see cref="WriteEvent"/>, which follows the length, the header and three numbers.</summary>
+    internal static ReadOnlySpan<byte> PathOfEvent(ReadOnlySpan<byte> frame) => frame[32..];
 
     /// <summary>Returns the normalized address and its identity blob. Consecutive connections from one address share both.</summary>
     internal (string Address, byte[] Identities) IdentityOf(ReadOnlySpan<char> written)
@@ -256,7 +240,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
         _slots[client.Slot] = null;
         Reconfig?.Forget(client);
         ReadOnly?.Detach(client);
-        if (Watches.RemoveOwner(client.Slot, ref _removable))
+        if (Watches.RemoveOwner(client.Slot))
             _freeSlots.Add(client.Slot);
         else
             _leaving.Enqueue(client.Slot);

@@ -3,14 +3,17 @@ using Quorate.Primitives.Tree;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// A response that is written in slices over several turns of the event loop. It shows the tree as of the zxid at which it began: it is
-/// notified before each change, and retains the old state that it still needs (sessions.md §7.4). Meanwhile, its connection reads no
-/// requests, and later output waits in <see cref="DeferredOutput"/>.
+/// A response that is written in slices over several turns of the event loop. It shows the tree as of the zxid at which it began: it
+/// learns of each change, and retains the old state that it still needs (sessions.md §7.4). Meanwhile, its connection reads no
+/// requests, and later output waits in its <see cref="DeferredOutput"/>.
 /// </summary>
 internal abstract class LongAnswer
 {
     /// <summary>The number of nodes or watches from which a response is written in slices. Shorter responses fit into one turn.</summary>
     public const int ManyRows = 1024;
+
+    /// <summary>The size up to which a response is written at once, regardless of unsent output.</summary>
+    public const int ShortBytes = 64 * 1024;
 
     /// <summary>
     /// Gets the zxid of the reply and of the state that it shows. Later changes are newer than what the client has seen, so none is missed
@@ -23,14 +26,11 @@ internal abstract class LongAnswer
     /// <summary>Gets or sets the time at which the request was read, in microseconds.</summary>
     public long Since { get; set; }
 
-    /// <summary>Gets or sets the next long response of the same connection.</summary>
-    public LongAnswer? Next { get; set; }
-
-    /// <summary>Gets the events and write replies that follow this response.</summary>
-    public ByteWriter DeferredOutput { get; } = new();
-
     /// <summary>Gets the memory that the response retains, excluding its output.</summary>
     public virtual long HeldBytes => 0;
+
+    /// <summary>Gets whether so many changes wait for the response that catching up would take a large part of its next slice.</summary>
+    public virtual bool IsFallingBehind => false;
 
     /// <summary>Gets whether the response exceeds the 32-bit frame length and cannot be sent.</summary>
     public bool IsTooLong { get; protected set; }
@@ -47,22 +47,12 @@ internal abstract class LongAnswer
     /// <summary>Writes up to the remaining budget of bytes, and deducts what it used. Returns true when the response is complete.</summary>
     public abstract bool WriteSlice(DataTree tree, ByteWriter output, ref long left);
 
-    /// <summary>Adds the rows whose changes the response must be notified of.</summary>
-    public virtual void AddNeededRows(RowSet rows) { }
+    /// <summary>Requests the old state of the rows that the response still needs, if it is not complete after its first slice.</summary>
+    public virtual void Observe(RowChanges changes) { }
 
-    /// <summary>Called before a needed row changes.</summary>
-    public virtual void Changing(DataTree tree, int row) { }
-
-    /// <summary>Called before a row is deleted.</summary>
+    /// <summary>Called before a row is deleted, if <see cref="ObservesAllDeletes"/>.</summary>
     public virtual void Removing(DataTree tree, int row) { }
 
     /// <summary>Prepares the response for reuse.</summary>
-    public virtual void Reset()
-    {
-        Next = null;
-        IsTooLong = false;
-        if (DeferredOutput.Capacity > 64 * 1024)
-            DeferredOutput.Release();
-        DeferredOutput.Clear();
-    }
+    public virtual void Reset() => IsTooLong = false;
 }

@@ -7,18 +7,18 @@ namespace Quorate.ZooKeeper;
 /// </summary>
 internal sealed class LongAnswers(DataTree tree)
 {
-    private readonly List<LongAnswer> _all = [];
-    private readonly RowSet _needed = new();
-    private int _deleteObservers;
+    private readonly HashSet<LongAnswer> _all = [];
+    private readonly List<LongAnswer> _deleteObservers = [];
+    private readonly RowChanges _changes = new(tree);
 
     public int Count => _all.Count;
 
     public void Add(LongAnswer answer)
     {
         _all.Add(answer);
-        answer.AddNeededRows(_needed);
+        answer.Observe(_changes);
         if (answer.ObservesAllDeletes)
-            _deleteObservers++;
+            _deleteObservers.Add(answer);
     }
 
     public void Remove(LongAnswer answer)
@@ -26,24 +26,24 @@ internal sealed class LongAnswers(DataTree tree)
         if (!_all.Remove(answer))
             return;
         if (answer.ObservesAllDeletes)
-            _deleteObservers--;
+            _deleteObservers.Remove(answer);
         if (_all.Count == 0)
-            _needed.Clear();
+            _changes.Clear();
     }
 
     public void Changing(int row)
     {
-        if (_all.Count == 0 || !_needed.Contains(row))
-            return;
-        foreach (var answer in _all)
-            answer.Changing(tree, row);
+        if (_all.Count > 0)
+            _changes.Changing(row);
     }
 
     public void Removing(int row)
     {
-        if (_all.Count == 0 || (_deleteObservers == 0 && !_needed.Contains(row) && !_needed.Contains(tree.ParentOf(row))))
+        if (_all.Count == 0)
             return;
-        foreach (var answer in _all)
+        _changes.Removing(row);
+        tree.Meter.Spend((long)Work.Visit * _deleteObservers.Count);
+        foreach (var answer in _deleteObservers)
             answer.Removing(tree, row);
     }
 }

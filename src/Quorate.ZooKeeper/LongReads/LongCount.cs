@@ -52,8 +52,8 @@ internal sealed class LongCount(int top) : LongAnswer
 
     private bool IsBelow(DataTree tree, int row)
     {
-        while (row != 0 && row != top)
-            row = tree.ParentOf(row);
+        for (; row != 0 && row != top; row = tree.ParentOf(row))
+            tree.Meter.Spend(Work.Visit);
         return row == top;
     }
 }

@@ -30,5 +30,5 @@ internal sealed class LongEphemerals(DataTree tree) : LongAnswer
         return _list.Write(output, ref left);
     }
 
-    public override void Removing(DataTree tree, int row) => _list.Removing(row);
+    public override void Removing(DataTree tree, int row) => _list.RemovingEphemeral(row);
 }

@@ -16,8 +16,8 @@ internal sealed class LongRead : LongAnswer
         public bool IsNull;
         public TreeStat Stat;
 
-        /// <summary>A copy of the data, taken before the node changed. If null, the data is read from the node.</summary>
-        public byte[]? Kept;
+        /// <summary>The node whose data is read, or 0.</summary>
+        public int Row;
         public RowList? Children;
     }
 
@@ -26,9 +26,13 @@ internal sealed class LongRead : LongAnswer
 
     private readonly Stack<RowList> _spare = [];
     private Part[] _parts = new Part[1];
-    private int[] _rows = new int[1]; // each part's row if it reads data, otherwise 0
+
+    /// <summary>The nodes whose data is read, with the last part that reads it, and a copy if the node has changed since.</summary>
+    private readonly Dictionary<int, (int LastPart, byte[]? Kept)> _data = [];
+
+    /// <summary>The lists of children by parent. All parts that list a node share one.</summary>
+    private readonly Dictionary<int, RowList> _lists = [];
     private int _count,
-        _lists,
         _gathered,
         _written,
         _offset;
@@ -37,21 +41,18 @@ internal sealed class LongRead : LongAnswer
     private long _length,
         _keptBytes;
 
-    public override long HeldBytes
-    {
-        get
-        {
-            long held = _keptBytes + (_parts.Length > 1024 ? _parts.Length * 128L : 0);
-            for (int i = 0; i < _count && _lists > 0; i++)
-                held += _parts[i].Children?.HeldBytes ?? 0;
-            return held;
-        }
-    }
+    private RowChanges? _changes;
+    private RowChanges.Link? _seen;
+
+    public override long HeldBytes =>
+        _keptBytes + (_changes?.Last.Position - _seen?.Position ?? 0) + (_parts.Length > 1024 ? _parts.Length * 128L : 0);
+
+    public override bool IsFallingBehind => _changes?.Last.Number - _seen?.Number > ManyRows;
 
     public void Begin(bool multi)
     {
         _multi = multi;
-        _count = _lists = _gathered = _written = _offset = 0;
+        _count = _gathered = _written = _offset = 0;
         _begun = false;
         _keptBytes = 0;
         _length = HeaderBytes + (multi ? PartBytes : 0);
@@ -59,7 +60,7 @@ internal sealed class LongRead : LongAnswer
 
     public void AddError(int error)
     {
-        Add(new Part { Error = error }, 0);
+        Add(new Part { Error = error });
         _length += 4;
     }
 
@@ -72,37 +73,46 @@ internal sealed class LongRead : LongAnswer
             IsNull = tree.DataIsNull(row),
             Length = stat.DataLength,
             Stat = stat,
+            Row = row,
         };
-        if (tree.IsComputed(row))
-            part.Kept = tree.Data(row).ToArray();
-        Add(part, row);
+        _data[row] = (_count, _data.GetValueOrDefault(row).Kept);
+        if (tree.IsComputed(row) && _data[row].Kept is null)
+            Keep(row, tree.KeepData(row));
+        Add(part);
         _length += 4 + stat.DataLength + TreeStat.Size;
     }
 
     public void AddChildren(DataTree tree, int op, int row)
     {
-        var list = _spare.TryPop(out var spare) ? spare : new RowList(tree);
-        list.BeginChildren(row, Zxid);
+        if (!_lists.TryGetValue(row, out var list))
+        {
+            tree.Meter.Spend(Work.Change);
+            _lists[row] = list = _spare.TryPop(out var spare) ? spare : new RowList(tree);
+            list.BeginChildren(row, Zxid);
+        }
         Add(
             new Part
             {
                 Op = op,
                 Stat = op == OpCode.GetChildren2 ? tree.Stat(row) : default,
                 Children = list,
-            },
-            0
+            }
         );
         _length += 4 + (op == OpCode.GetChildren2 ? TreeStat.Size : 0);
-        _lists++;
     }
 
     public override bool WriteSlice(DataTree tree, ByteWriter output, ref long left)
     {
-        for (; _gathered < _count && _lists > 0 && _length <= int.MaxValue; _gathered++)
+        if (!CatchUp(ref left))
+            return false;
+        for (; _gathered < _count && _lists.Count > 0 && _length <= int.MaxValue; _gathered++)
         {
             if (_parts[_gathered].Children is not { } list)
                 continue;
-            if (!list.Gather(ref left))
+            long held = list.HeldBytes;
+            bool isComplete = list.Gather(ref left);
+            _keptBytes += list.HeldBytes - held;
+            if (!isComplete)
                 return false;
             _length += list.Bytes;
         }
@@ -125,69 +135,72 @@ internal sealed class LongRead : LongAnswer
         return true;
     }
 
-    public override void AddNeededRows(RowSet rows)
+    public override void Observe(RowChanges changes)
     {
+        (_changes, _seen) = (changes, changes.Last);
         for (int i = _written; i < _count; i++)
         {
-            if (_rows[i] != 0)
-                rows.Add(_rows[i]);
+            if (_parts[i].Row != 0)
+                changes.ObserveData(_parts[i].Row);
             if (_parts[i].Children is { } list)
-                rows.Add(list.Parent);
+                changes.ObserveChildren(list.Parent);
         }
-    }
-
-    /// <summary>Retains the current data of a node, once for all parts that read it.</summary>
-    public override void Changing(DataTree tree, int row)
-    {
-        byte[]? kept = null;
-        for (int from = _written; from < _count; )
-        {
-            int at = _rows.AsSpan(from, _count - from).IndexOf(row);
-            if (at < 0)
-                return;
-            from += at;
-            if (kept is null)
-            {
-                kept = tree.KeepData(row);
-                _keptBytes += kept.Length;
-            }
-            _parts[from].Kept = kept;
-            _rows[from++] = 0;
-        }
-    }
-
-    public override void Removing(DataTree tree, int row)
-    {
-        Changing(tree, row);
-        for (int i = _written; i < _count && _lists > 0; i++)
-            _parts[i].Children?.Removing(row);
     }
 
     public override void Reset()
     {
         base.Reset();
+        (_changes, _seen) = (null, null);
         for (int i = 0; i < _count; i++)
         {
-            if (_parts[i].Children is { } list && _spare.Count < 16)
+            if (_parts[i].Children is { } list && _spare.Count < 16 && _lists.Remove(list.Parent))
             {
                 list.Reset();
                 _spare.Push(list);
             }
             _parts[i] = default;
         }
-        if (_parts.Length > 1024)
-            (_parts, _rows) = (new Part[1], new int[1]);
+        _lists.Clear();
+        _data.Clear();
         _count = 0;
+        if (_parts.Length <= 1024)
+            return;
+        _parts = new Part[1];
+        _lists.TrimExcess();
+        _data.TrimExcess();
     }
 
-    private void Add(in Part part, int row)
+    /// <summary>Retains what the response needs from the changes since its last slice. Returns false if the budget ends first.</summary>
+    private bool CatchUp(ref long left)
+    {
+        for (; _seen?.Next is { } change && left > 0; _seen = change)
+        {
+            left -= Work.Lookup;
+            if (change.Data is not null)
+                Keep(change.Row, change.Data);
+            else if (_lists.TryGetValue(change.Row, out var list))
+            {
+                long held = list.HeldBytes;
+                list.Removed(change.Child);
+                _keptBytes += list.HeldBytes - held;
+            }
+        }
+        return _seen?.Next is null;
+    }
+
+    /// <summary>Retains the old data of a node, once for all parts that read it.</summary>
+    private void Keep(int row, byte[] old)
+    {
+        if (!_data.TryGetValue(row, out var data) || data.Kept is not null || data.LastPart < _written)
+            return;
+        _keptBytes += old.Length;
+        _data[row] = (data.LastPart, old);
+    }
+
+    private void Add(in Part part)
     {
         if (_count == _parts.Length)
-        {
             Array.Resize(ref _parts, _count * 2);
-            Array.Resize(ref _rows, _count * 2);
-        }
-        _rows[_count] = row;
         _parts[_count++] = part;
         if (_multi)
             _length += PartBytes;
@@ -225,7 +238,7 @@ internal sealed class LongRead : LongAnswer
 
     private bool WriteData(DataTree tree, in Part part, ByteWriter output, ref long left)
     {
-        var rest = part.Kept is { } kept ? kept : tree.Data(_rows[_written]);
+        var rest = _data[part.Row].Kept is { } kept ? kept : tree.Data(part.Row);
         rest = rest[(_offset - 1)..];
         while (rest.Length > 0)
         {

@@ -40,9 +40,10 @@ internal sealed class LongWatches(ConnectionWatches watches, int lists, ReadOnly
                 continue;
             }
             _left--;
-            left -= PathBytes;
             _scratch.Clear();
-            watches.Restore(output, _list, r.String(_scratch, out _), seen);
+            var path = r.String(_scratch, out _);
+            left -= PathBytes + path.Length;
+            watches.Restore(output, _list, path, seen);
         }
         output.HeaderFrame(Xid, Zxid, ErrorCode.Ok);
         return true;

@@ -47,6 +47,7 @@ internal sealed class RowList(DataTree tree)
     {
         Begin(tree.FirstChild(parent), zxid);
         Parent = parent;
+        _prefix = [];
     }
 
     /// <summary>Starts a list of the session's ephemeral nodes whose paths have the prefix.</summary>
@@ -80,7 +81,7 @@ internal sealed class RowList(DataTree tree)
         return Sort(ref left);
     }
 
-    /// <summary>Writes the names. Returns true when all are written.</summary>
+    /// <summary>Writes the names. Returns true when all are written, and the next call starts again.</summary>
     public bool Write(ByteWriter output, ref long left)
     {
         for (; _written < Count; _written++)
@@ -91,23 +92,35 @@ internal sealed class RowList(DataTree tree)
             left -= 4 + text.Length;
             output.JuteBuffer(text);
         }
+        _written = 0;
         return true;
     }
 
-    /// <summary>Called before a row is deleted.</summary>
-    public void Removing(int row)
+    /// <summary>Called for a list of ephemeral nodes before any row is deleted.</summary>
+    public void RemovingEphemeral(int row)
     {
-        if (row == _next)
-            _next = After(row);
-        if (tree.Czxid(row) > _zxid || !Names(row))
+        if (tree.Stat(row).EphemeralOwner != _session)
             return;
-        if (!_gathered && !_taken.Contains(row))
-            Take(row);
-        if (!_taken.Contains(row))
-            return; // the path does not match the prefix
-        byte[] text = TextOf(row).ToArray();
-        _gone[row] = text;
-        _goneBytes += text.Length + KeptRowBytes;
+        _path.Clear();
+        tree.WritePath(row, _path);
+        tree.Meter.Spend(Work.Lookup + _path.Length);
+        Removed(new RemovedRow(row, After(row), tree.Czxid(row), _path.Written.ToArray()));
+    }
+
+    /// <summary>Accounts for a deletion without reading the tree. All deletions must be reported in order before the list continues.</summary>
+    public void Removed(in RemovedRow removed)
+    {
+        if (removed.Row == _next)
+            _next = removed.Following;
+        if (removed.Czxid > _zxid || !removed.Text.AsSpan().StartsWith(_prefix))
+            return;
+        if (!_taken.Contains(removed.Row))
+        {
+            _sorted &= Parent == 0;
+            Append(removed.Row, removed.Text.Length);
+        }
+        _gone[removed.Row] = removed.Text;
+        _goneBytes += removed.Text.Length + KeptRowBytes;
     }
 
     /// <summary>Clears the list for reuse, and releases large arrays.</summary>
@@ -133,8 +146,6 @@ internal sealed class RowList(DataTree tree)
         _sorted = true;
     }
 
-    private bool Names(int row) => Parent != 0 ? tree.ParentOf(row) == Parent : tree.Stat(row).EphemeralOwner == _session;
-
     private int After(int row) => Parent != 0 ? tree.NextSibling(row) : tree.NextEphemeral(row);
 
     /// <summary>Returns a row's name or path. A path is valid until the next call.</summary>
@@ -153,15 +164,20 @@ internal sealed class RowList(DataTree tree)
     private int Take(int row)
     {
         var text = TextOf(row);
-        if (Parent == 0 && !text.StartsWith(_prefix))
+        if (!text.StartsWith(_prefix))
             return text.Length;
-        if (Count == _rows.Length)
-            Array.Resize(ref _rows, Math.Max(256, Count * 2));
         _sorted = _sorted && (Parent == 0 || Count == 0 || TextOf(_rows[Count - 1]).SequenceCompareTo(text) <= 0);
+        Append(row, text.Length);
+        return text.Length;
+    }
+
+    private void Append(int row, int textBytes)
+    {
+        if (Count == _rows.Length)
+            Array.Resize(ref _rows, Math.Max(16, Count * 2));
         _rows[Count++] = row;
         _taken.Add(row);
-        Bytes += 4 + text.Length;
-        return text.Length;
+        Bytes += 4 + textBytes;
     }
 
     private void BeginSort()
@@ -187,7 +203,7 @@ internal sealed class RowList(DataTree tree)
                 {
                     if (left <= 0)
                         return false;
-                    left -= SortBytes;
+                    left -= SortBytes + (TextOf(_rows[Math.Min(_left, Count - 1)]).Length / 16);
                     bool first = _right >= end || (_left < middle && TextOf(_rows[_left]).SequenceCompareTo(TextOf(_rows[_right])) <= 0);
                     _merged[_to++] = first ? _rows[_left++] : _rows[_right++];
                 }

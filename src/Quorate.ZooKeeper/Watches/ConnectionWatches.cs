@@ -1,12 +1,13 @@
+using Quorate.Primitives.Tree;
 using Quorate.Runtime.Memory;
 
 namespace Quorate.ZooKeeper;
 
 /// <summary>Adds, removes and restores the watches that one connection owns in the <see cref="WatchTable"/> (zookeeper.md §1.7).</summary>
-/// <param name="slot">The number that identifies the connection in the table.</param>
-internal sealed class ConnectionWatches(ReplyingConnection client, int slot)
+internal sealed class ConnectionWatches(ReplyingConnection client)
 {
     private readonly WatchTable _table = client.Frontend.Watches;
+    private readonly EventDispatcher _events = client.Frontend.Events;
 
     private ByteWriter Scratch => client.Frontend.Scratch;
 
@@ -22,7 +23,7 @@ internal sealed class ConnectionWatches(ReplyingConnection client, int slot)
             return true;
         }
 #endif
-        _table.Add(slot, path, modes);
+        Add(path, modes);
         return true;
     }
 
@@ -39,7 +40,7 @@ internal sealed class ConnectionWatches(ReplyingConnection client, int slot)
         }
         if (!MayWatch(xid, path))
             return;
-        _table.Add(slot, path, mode == 0 ? WatchModes.Persistent : WatchModes.Recursive);
+        Add(path, mode == 0 ? WatchModes.Persistent : WatchModes.Recursive);
         int frame = client.BeginReply(xid);
         client.Out.JuteInt(0);
         client.EndReply(frame);
@@ -67,8 +68,63 @@ internal sealed class ConnectionWatches(ReplyingConnection client, int slot)
             client.Reply(xid, ErrorCode.MarshallingError);
             return;
         }
-        bool had = op == OpCode.RemoveWatches ? _table.Remove(slot, path, modes) : (_table.ModesOf(slot, path) & modes) != 0;
-        client.Reply(xid, had ? ErrorCode.Ok : ErrorCode.NoWatcher);
+        if (!_events.IsBehind)
+        {
+            client.Reply(xid, CheckOrRemove(op, path, modes));
+            return;
+        }
+        var answer = new LateOutcome();
+        answer.SetHeader(xid, client.LastZxid);
+        Defer(path, kept => answer.Error = CheckOrRemove(op, kept, modes));
+        client.AwaitEvents(isForced: true);
+        client.AddLongResponse(answer);
+    }
+
+    private int CheckOrRemove(int op, ReadOnlySpan<byte> path, WatchModes modes)
+    {
+        bool had = op == OpCode.RemoveWatches ? _table.Remove(client.Slot, path, modes) : (_table.ModesOf(client.Slot, path) & modes) != 0;
+        return had ? ErrorCode.Ok : ErrorCode.NoWatcher;
+    }
+
+    private void Add(ReadOnlySpan<byte> path, WatchModes modes)
+    {
+        bool waits = _events.IsBehind;
+        Mutants.Swap(Mutant.WatchPassesLateEvents, ref waits, false);
+        if (waits)
+            DeferAdd(path, modes);
+        else
+            _table.Add(client.Slot, path, modes);
+    }
+
+    /// <summary>This is a separate method, so that only a deferred watch allocates the closure.</summary>
+    private void DeferAdd(ReadOnlySpan<byte> path, WatchModes modes) => Defer(path, kept => _table.Add(client.Slot, kept, modes));
+
+    /// <summary>Changes a watch after the pending events. The change counts as a new watch until then.</summary>
+    private void Defer(ReadOnlySpan<byte> path, Action<byte[]> change)
+    {
+        byte[] kept = path.ToArray();
+        var memory = client.Frontend.Shares.Memory;
+        long bytes = ClientMemory.WatchBytes + WatchTable.CostOf(1, kept.Length);
+        memory.AddWatches(bytes);
+        client.LastDeferredWatch = _events.End;
+        _events.Defer(() =>
+        {
+            memory.AddWatches(-bytes);
+            if (!client.IsClosed)
+                change(kept);
+        });
+    }
+
+    /// <summary>The reply to a request about a watch, whose outcome is known only after the pending events.</summary>
+    private sealed class LateOutcome : LongAnswer
+    {
+        public int Error { get; set; }
+
+        public override bool WriteSlice(DataTree tree, ByteWriter output, ref long left)
+        {
+            output.HeaderFrame(Xid, Zxid, Error);
+            return true;
+        }
     }
 
     /// <summary>
@@ -84,7 +140,7 @@ internal sealed class ConnectionWatches(ReplyingConnection client, int slot)
             client.Reply(xid, ErrorCode.MarshallingError);
             return;
         }
-        if (!_table.Admits(slot, paths, r.Remaining))
+        if (!_table.Admits(client.Slot, paths, r.Remaining))
         {
             // Clients ignore an error here and would assume that their watches are set. Disconnected, they try another member.
             client.Reject(ClientMemory.WatchesFull);
@@ -128,7 +184,7 @@ internal sealed class ConnectionWatches(ReplyingConnection client, int slot)
             3 => WatchModes.Persistent,
             _ => WatchModes.Recursive,
         };
-        _table.Add(slot, path, modes);
+        Add(path, modes);
     }
 
     /// <summary>Counts the paths in the body of setWatches. Returns false if the body is malformed.</summary>
@@ -170,7 +226,7 @@ internal sealed class ConnectionWatches(ReplyingConnection client, int slot)
     /// <summary>Checks the memory for one more watch, and answers the request with an error if there is none.</summary>
     private bool MayWatch(int xid, ReadOnlySpan<byte> path)
     {
-        if (_table.Admits(slot, path))
+        if (_table.Admits(client.Slot, path))
             return true;
         client.Reply(xid, ErrorCode.SystemError);
         return false;
@@ -183,7 +239,7 @@ internal sealed class ConnectionWatches(ReplyingConnection client, int slot)
     public void RegisterLate()
     {
         foreach (var (path, modes) in _unregistered)
-            _table.Add(slot, path, modes);
+            Add(path, modes);
         _unregistered.Clear();
     }
 #endif

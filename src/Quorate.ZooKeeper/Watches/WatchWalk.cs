@@ -5,7 +5,7 @@ namespace Quorate.ZooKeeper;
 /// </summary>
 internal sealed class WatchWalk
 {
-    /// <summary>The row that comes next; -1 after the last.</summary>
-    public int Next = -1;
+    /// <summary>The row that comes next; 0 after the last.</summary>
+    public int Next;
     public bool OfPath;
 }

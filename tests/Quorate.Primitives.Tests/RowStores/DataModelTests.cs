@@ -196,7 +196,7 @@ public sealed class DataModelTests
             int i = (int)_prng.Below(_sessions.Count);
             long session = _sessions[i];
             _sessions[i] = _nextSession++;
-            _partition.End(session, 1 + (int)_prng.Below(3));
+            _partition.End(session);
         }
 
         private void ChangeLeader()

@@ -89,7 +89,7 @@ public sealed class KeptAnswerTests
     public void Nothing_is_kept_for_a_session_that_ended()
     {
         Join(7);
-        _partition.End(7, slice: 1);
+        _partition.End(7);
         _partition.Settle();
         Assert.Equal(0, _partition.Leader.Store.LastNumberOf(7));
         Assert.Equal(1, _partition.Leader.Store.Count); // the "was used" row

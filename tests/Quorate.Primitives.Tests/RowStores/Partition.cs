@@ -120,11 +120,11 @@ internal sealed class Partition : IApplySink, IRevocableSessions
         Apply();
     }
 
-    public void End(long session, int slice = int.MaxValue)
+    public void End(long session)
     {
         PredictZxid();
         _sequence++;
-        while (!Leader.PrepareSessionEnd(_sequence, session, slice)) { }
+        Leader.PrepareSessionEnd(_sequence, session);
         _log.Enqueue(new Entry(session, null, null));
         if (!IsLeaderless)
             return;

@@ -25,20 +25,16 @@ public sealed class SlicedEndTests
     private static ApplyContext At(TreeDriver driver) => new(driver.Zxid + 1, driver.Zxid + 1, driver.Time, TreeDriver.Session, false);
 
     [Theory]
-    [InlineData(1, Nodes)]
-    [InlineData(7, 15)]
-    [InlineData(Nodes, 1)]
-    [InlineData(Nodes + 1, 1)]
+    [InlineData(1, 2 * Nodes)] // each node is sorted, and then deleted
+    [InlineData(7, 29)]
+    [InlineData(2 * Nodes, 1)]
+    [InlineData(2 * Nodes + 1, 1)]
     public void A_session_ends_the_same_way_in_slices_of_any_size(int slice, int turns)
     {
         var (whole, sliced) = (Owning(), Owning());
         whole.End();
         var context = At(sliced);
         int took = 1;
-        while (!sliced.Tree.PrepareSessionEnd(context.Index, TreeDriver.Session, slice))
-            took++;
-        Assert.Equal(turns, took);
-        took = 1;
         while (!sliced.Tree.ApplySessionEnd(context, TreeDriver.Session, sliced.Log, slice))
             took++;
         Assert.Equal(turns, took);
@@ -50,12 +46,12 @@ public sealed class SlicedEndTests
     }
 
     [Fact]
-    public void A_request_that_is_prepared_after_a_sliced_end_finds_the_nodes_deleted()
+    public void A_request_that_is_prepared_after_an_end_finds_the_nodes_deleted()
     {
         var driver = Owning();
         var context = At(driver);
-        while (!driver.Tree.PrepareSessionEnd(context.Index, TreeDriver.Session, 9))
-            Assert.Empty(driver.Log.Events);
+        Assert.True(driver.Tree.TryPrepareSessionEnd(context.Index, TreeDriver.Session, Limits.TurnWork));
+        Assert.Empty(driver.Log.Events);
         var transaction = new ByteWriter();
         byte[] request = TreeText.Encode(new NaiveOp(TreeOp.Delete, "/p1/e1"), driver.Ids);
         driver.Tree.Prepare(new PrepareContext(context.Index + 1, 5, driver.Time, 1 << 20), request, transaction);
@@ -69,11 +65,10 @@ public sealed class SlicedEndTests
     }
 
     [Fact]
-    public void A_leadership_that_ends_within_a_slice_leaves_nothing_pending()
+    public void An_end_that_is_too_large_to_prepare_leaves_nothing_pending()
     {
         var driver = Owning();
-        Assert.False(driver.Tree.PrepareSessionEnd(driver.Zxid + 1, TreeDriver.Session, 9));
-        driver.Tree.ResetPending();
+        Assert.False(driver.Tree.TryPrepareSessionEnd(driver.Zxid + 1, TreeDriver.Session, Nodes * Work.Lookup));
         Assert.Equal(0, driver.Tree.PendingCount);
         driver.End();
         Assert.Equal(0, driver.Tree.EphemeralCount);

@@ -10,11 +10,10 @@ internal sealed class ListMachine : IStateMachine, ISlicedMachine, IDirectMachin
     public List<string> Written { get; } = [];
     public List<long> Ended { get; } = [];
 
-    /// <summary>Gets or sets the number of turns that ending a session takes.</summary>
+    /// <summary>Gets or sets the number of turns that applying the end of a session takes.</summary>
     public int EndTurns { get; set; } = 1;
 
-    private int _prepareTurns,
-        _applyTurns;
+    private int _applyTurns;
     public ulong Digest
     {
         get
@@ -46,19 +45,20 @@ internal sealed class ListMachine : IStateMachine, ISlicedMachine, IDirectMachin
 
     public void ApplySessionEnd(in ApplyContext context, long session, IApplySink sink) => Ended.Add(session);
 
-    public bool PrepareSessionEnd(long sequence, long session, int max)
+    public bool TryPrepareSessionEnd(long sequence, long session, long maxWork)
     {
-        if (++_prepareTurns < EndTurns)
-            return false;
-        _prepareTurns = 0;
-        PrepareSessionEnd(sequence, session);
-        return true;
+        if (EndTurns == 1)
+            PrepareSessionEnd(sequence, session);
+        return EndTurns == 1;
     }
 
     public bool ApplySessionEnd(in ApplyContext context, long session, IApplySink sink, int max)
     {
         if (++_applyTurns < EndTurns)
+        {
+            Meter.Spend(Meter.Share);
             return false;
+        }
         _applyTurns = 0;
         ApplySessionEnd(context, session, sink);
         return true;

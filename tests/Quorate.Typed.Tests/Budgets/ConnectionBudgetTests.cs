@@ -160,7 +160,7 @@ public sealed class ConnectionBudgetTests
         cluster.Send(cluster.Connect(), Change(DataAction.Set, ValueBytes));
         int Notified() => watchers.Count(static watcher => watcher.Received.Count > 0);
         cluster.Cluster.Network.Until(() => Notified() > 0);
-        Assert.InRange(Notified(), 1, 2 * Limits.TurnBytes / ValueBytes + 1);
+        Assert.InRange(Notified(), 1, Limits.TurnWork / ValueBytes);
         cluster.Cluster.Network.Until(() => Notified() == Watchers);
     }
 

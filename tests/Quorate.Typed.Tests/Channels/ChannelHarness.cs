@@ -14,10 +14,15 @@ internal sealed class ChannelHarness : INetwork, IFrontend, IEventLog
     private Prng _random;
     private long _micros = 1_000_000;
 
-    public ChannelHarness(ulong seed = 1, int window = Limits.ChannelWindowBytes, ServingLimits? limits = null)
+    public ChannelHarness(
+        ulong seed = 1,
+        int window = Limits.ChannelWindowBytes,
+        ServingLimits? limits = null,
+        long turnWork = long.MaxValue
+    )
     {
         _random = new Prng(seed);
-        Shares = new ClientResources(limits ?? new ServingLimits(), this);
+        Shares = new ClientResources(limits ?? new ServingLimits(), this, new TurnMeter(turnWork));
         Port = new MultiplexPort(new FuzzCluster(1).Members[0].Member, this, Shares) { WindowBytes = window };
         Client = new SharedConnections(this, 0);
         Client.Share();
@@ -64,6 +69,7 @@ internal sealed class ChannelHarness : INetwork, IFrontend, IEventLog
             Shares.Poll(Now);
             Port.Poll(Now);
             Client.Poll();
+            Shares.Meter.BeginTurn();
         }
     }
 

@@ -209,12 +209,12 @@ public sealed class MultiplexerTests
     [Fact]
     public void Opening_channels_uses_the_budget_of_the_turn()
     {
-        var harness = new ChannelHarness(limits: new() { TurnBytes = 20 * ClientMemory.ConnectionBytes });
+        var harness = new ChannelHarness(turnWork: 4 * 12 * Work.Connection);
         for (int i = 0; i < 50; i++)
             harness.Open(10);
         harness.Until(() => harness.Echoes.Count > 0);
         Assert.Equal(20, harness.Echoes.Count);
-        harness.Shares.Turns.Spend(20 * ClientMemory.ConnectionBytes);
+        harness.Shares.Meter.TrySpend(TurnActivity.Requests, harness.Shares.Meter.Share);
         harness.Run(1);
         Assert.Equal(20 + MultiplexedConnection.MinOpensPerTurn, harness.Echoes.Count);
         harness.Until(() => harness.Echoes.Count == 50);

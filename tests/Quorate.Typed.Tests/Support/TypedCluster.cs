@@ -25,7 +25,8 @@ internal sealed class TypedCluster
         int recentBytes = 64 * 1024,
         AccessGate? gate = null,
         bool watchesPeers = false,
-        long interestMillis = 70 * 60 * 1000
+        long interestMillis = 70 * 60 * 1000,
+        long turnWork = Limits.TurnWork
     )
     {
         var storeLimits = new RowStoreLimits
@@ -35,7 +36,9 @@ internal sealed class TypedCluster
             InterestMillis = interestMillis,
         };
         for (byte id = 1; id <= members; id++)
-            Members.Add(new TypedMember(Network, id, members, limits ?? new ServingLimits(), id != old, storeLimits, gate, watchesPeers));
+            Members.Add(
+                new TypedMember(Network, id, members, limits ?? new ServingLimits(), id != old, storeLimits, gate, watchesPeers, turnWork)
+            );
         Network.Until(() => Members.TrueForAll(m => m.Member.Formed && m.Member.Sessions.Serving));
     }
 

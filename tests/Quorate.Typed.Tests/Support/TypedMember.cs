@@ -39,7 +39,8 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
         bool knowsTyped,
         RowStoreLimits storeLimits,
         AccessGate? gate,
-        bool watchesPeers = false
+        bool watchesPeers = false,
+        long turnWork = Kernel.Limits.TurnWork
     )
     {
         _gate = gate ?? new AccessGate();
@@ -59,6 +60,7 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
                 PeerAddress = members == 1 ? null : $"m{id}:1",
                 ClientAddress = $"m{id}:2181",
                 CheckInvariants = true,
+                TurnWork = turnWork,
                 Storage = new StorageOptions
                 {
                     DataDirectory = "nowhere",

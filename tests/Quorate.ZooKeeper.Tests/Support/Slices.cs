@@ -13,9 +13,14 @@ internal static class Slices
     /// <summary>
     /// Creates a tree in which /p has the specified number of children, created in the order of their names or in reverse.
     /// </summary>
-    public static TestServer ServerWith(int children, bool backwards = false, FrontendOptions? options = null)
+    public static TestServer ServerWith(
+        int children,
+        bool backwards = false,
+        FrontendOptions? options = null,
+        long turnWork = long.MaxValue
+    )
     {
-        var server = new TestServer(options);
+        var server = new TestServer(options, turnWork: turnWork);
         server.Connect().Create("/p");
         for (int i = 0; i < children; i++)
             server.AddNode("/p/" + NameOf(backwards ? children - 1 - i : i));

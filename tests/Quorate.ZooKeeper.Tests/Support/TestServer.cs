@@ -14,10 +14,11 @@ internal sealed class TestServer : IEventLog
         bool appliesImmediately = true,
         IEnsemble? ensemble = null,
         Runtime.Frontends.IAudit? audit = null,
-        Runtime.Frontends.IReadOnlyMode? readOnly = null
+        Runtime.Frontends.IReadOnlyMode? readOnly = null,
+        long turnWork = long.MaxValue
     )
     {
-        Tree = new DataTree(tree ?? new TreeOptions());
+        Tree = new DataTree(tree ?? new TreeOptions()) { Meter = new(turnWork) };
         Sessions = new FakeSessions(Tree) { AppliesImmediately = appliesImmediately };
         Frontend = new ZooKeeperFrontend(Tree, Sessions, options ?? new FrontendOptions(), this, ensemble: ensemble, readOnly: readOnly)
         {
@@ -68,11 +69,13 @@ internal sealed class TestServer : IEventLog
     /// <summary>Runs one turn: polls the frontend, and then reads the input of each connection once.</summary>
     public void Turn()
     {
+        Tree.Meter.BeginTurn();
         Frontend.Poll(Sessions.Now);
         foreach (var client in _clients)
             client.Connection.Turn();
         if (Sessions.AppliesImmediately)
             Sessions.AnswerSyncs();
+        Tree.Meter.EndStep();
     }
 
     public void Advance(int millis) => Sessions.Now = new Instant(Sessions.Now.Micros + millis * 1000L, Sessions.Now.WallMillis + millis);
