@@ -5,7 +5,7 @@ using Quorate.Shell;
 
 namespace Embedded;
 
-/// <summary>Embeds a member with its default settings, and uses a map. It also compiles with release 0.3.0.</summary>
+/// <summary>Embeds a member with its default settings, and uses a map. It also compiles with release 0.4.0.</summary>
 internal sealed class QuorateNode(QuorateMember member, QuorateMap<int, string> map) : Node
 {
     private QuorateMap<int, string>? _local;

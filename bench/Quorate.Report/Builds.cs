@@ -6,7 +6,7 @@ namespace Quorate.Report;
 /// <summary>Finds the builds of Quorate that a run measures.</summary>
 internal static class Builds
 {
-    public const string Previous = "0.3.0";
+    public const string Previous = "0.4.0";
 
     /// <summary>Returns the given command, or that of <c>./quorate</c>. Resolves links, because a new build moves its link.</summary>
     public static Task<string> CurrentAsync(string repository, string? given, CancellationToken cancelled) =>

@@ -8,7 +8,7 @@ public sealed class AgedClusterTests(ITestOutputHelper output)
 {
     private const int Budget = 2 * 1024 * 1024;
 
-    [Theory, NamedRelease("0.3.0")]
+    [Theory, NamedRelease("0.3.0"), Trait("Tier", "Full")]
     public async Task A_cluster_that_is_full_of_fence_marks_recovers_and_stays_within_its_budget(string release)
     {
         var options = OldProcesses.ClusterOf(EarlierRelease.Named(release), output.WriteLine) with

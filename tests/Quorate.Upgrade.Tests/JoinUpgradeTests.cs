@@ -33,14 +33,17 @@ public sealed class JoinUpgradeTests(ITestOutputHelper output) : IDisposable
     [Theory, NewestRelease]
     public Task Instances_with_persistent_disks_are_restarted_in_turn(string release) => UpgradeAsync(release, RestartAsync, Originals);
 
-    [Theory, NewestRelease, Trait("Tier", "Full")]
+    [Theory, NamedRelease("0.3.0"), Trait("Tier", "Full")]
+    public Task Instances_of_an_older_release_are_restarted_in_turn(string release) => UpgradeAsync(release, RestartAsync, Originals);
+
+    [Theory, NamedRelease("0.3.0"), NewestRelease, Trait("Tier", "Full")]
     public Task Disposable_instances_are_replaced_by_empty_ones_at_new_addresses(string release)
     {
         _settings.Add("disposable=true");
         return UpgradeAsync(release, ReplaceAsync, Successors);
     }
 
-    [Theory, NewestRelease, Trait("Tier", "Full")]
+    [Theory, NamedRelease("0.3.0"), Trait("Tier", "Full")]
     public async Task A_successor_does_not_wait_until_the_earlier_leader_gives_up_a_persistent_disk(string release)
     {
         _settings.Remove("maxMembers=3");
@@ -62,7 +65,7 @@ public sealed class JoinUpgradeTests(ITestOutputHelper output) : IDisposable
         }
     }
 
-    [Theory, NewestRelease, Trait("Tier", "Full")]
+    [Theory, NamedRelease("0.3.0"), NewestRelease, Trait("Tier", "Full")]
     public async Task The_upgrade_can_introduce_the_secret_and_a_second_restart_closes_the_client_port(string release)
     {
         const string Secret = "the secret that protects every port in the upgrade tests";

@@ -127,17 +127,19 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
     private static void AssertOldClientCanUseGroups(EarlierRelease old, ProcessCluster cluster, string[] groups)
     {
         RunOldClient(old, cluster, "fill", groups);
-        Assert.Equal(RecordedCluster.LinesWithoutVersions(old.Name, groups).Where(IsOfGroup), Show(old, cluster, groups).Where(IsOfGroup));
 
-        // The data outside the groups has now been filled twice.
+        // The data outside the groups has now been filled twice. The program would wait for a one-off job whose id was already used.
+        using var show = ChildProcess.Start(OldClient(old, cluster, "show", groups), OldProcesses.Options);
+        show.WaitUntil(() => show.Output.Contains("cookie:", StringComparison.Ordinal), "the old client has printed the groups");
+        Assert.Equal(RecordedCluster.LinesWithoutVersions(old.Name, groups).Where(IsOfGroup), LinesOf(show.Output).Where(IsOfGroup));
+
         bool IsOfGroup(string line) => groups.Contains(line.Split(' ')[0]);
     }
 
     private static void AssertOldClientFindsItsData(EarlierRelease old, ProcessCluster cluster, params string[] groups) =>
-        Assert.Equal(RecordedCluster.LinesWithoutVersions(old.Name, groups), Show(old, cluster, groups));
+        Assert.Equal(RecordedCluster.LinesWithoutVersions(old.Name, groups), LinesOf(RunOldClient(old, cluster, "show", groups)));
 
-    private static IEnumerable<string> Show(EarlierRelease old, ProcessCluster cluster, string[] groups) =>
-        RunOldClient(old, cluster, "show", groups).TrimEnd('\n').Split('\n').Select(RecordedCluster.WithoutVersion);
+    private static IEnumerable<string> LinesOf(string output) => output.TrimEnd('\n').Split('\n').Select(RecordedCluster.WithoutVersion);
 
     private static void AssertOldClientIsRefusedByKeyedGroup(EarlierRelease old, ProcessCluster cluster, string group)
     {
@@ -163,9 +165,10 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
     private static string StateDigestOf(ClusterMember member) => member.FourLetterWord("mntr").Split("zk_state_digest\t")[1].Split('\n')[0];
 
     private static string RunOldClient(EarlierRelease old, ProcessCluster cluster, string verb, params string[] groups) =>
-        ChildProcess
-            .Run([old.StoredProgram, verb, EarlierRelease.ServersForStoredProgram(cluster.Servers), .. groups], 180, OldProcesses.Options)
-            .AssertSuccess();
+        ChildProcess.Run(OldClient(old, cluster, verb, groups), 180, OldProcesses.Options).AssertSuccess();
+
+    private static string[] OldClient(EarlierRelease old, ProcessCluster cluster, string verb, string[] groups) =>
+        [old.StoredProgram, verb, EarlierRelease.ServersForStoredProgram(cluster.Servers), .. groups];
 
     private static ProcessResult RunOldCommand(EarlierRelease old, ProcessCluster cluster, params string[] arguments) =>
         ChildProcess.Run([old.Command, .. arguments, "--servers", cluster.Servers], 180, OldProcesses.Options);

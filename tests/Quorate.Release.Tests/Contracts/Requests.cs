@@ -166,6 +166,8 @@ internal static class Requests
         new("POST", "/api/jobs/none/cancel"),
         new("POST", "/api/autopilot/pause"),
         new("POST", "/api/autopilot/resume"),
+        new("POST", "/api/autopilot/voters?count=3"),
+        new("GET", "/api/memory"),
     ];
 
     /// <summary>The requests that sign in and out.</summary>

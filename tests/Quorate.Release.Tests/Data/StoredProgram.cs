@@ -4,13 +4,14 @@ namespace Quorate.Release.Tests.Data;
 internal static class StoredProgram
 {
     /// <summary>Returns the lines that the program prints.</summary>
-    public static async Task<string[]> RunAsync(string release, string verb, EmbeddedCluster cluster, string[] groups)
+    /// <param name="key">The <see cref="RecordedCluster.Key"/> of a cluster with a secret.</param>
+    public static async Task<string[]> RunAsync(string release, string verb, EmbeddedCluster cluster, string[] groups, string key = "")
     {
         string program = Path.Join(AppContext.BaseDirectory, "stored", EarlierRelease.Named(release).Build);
         using var process = ChildProcess.Start([
             program,
             verb,
-            EarlierRelease.ServersForStoredProgram(cluster.ConnectionString),
+            EarlierRelease.ServersForStoredProgram(cluster.ConnectionString) + key,
             .. groups,
         ]);
         await Wait.UntilAsync(() => process.HasExited, seconds: 180, details: process.Tail);

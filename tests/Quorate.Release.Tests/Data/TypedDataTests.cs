@@ -24,7 +24,7 @@ public class TypedDataTests
             cluster.Unpack(Recorded.PathOf(release, $"typed/{name}.tar.xz"), recorded.Members, recorded.Arguments)
         );
 
-        Assert.Equal(recorded.Lines, await StoredProgram.RunAsync(release, "show", cluster, recorded.Groups));
+        Assert.Equal(recorded.Lines, await StoredProgram.RunAsync(release, "show", cluster, recorded.Groups, recorded.Key));
     }
 
     /// <summary>Totem runs the primitives at every member, so all must change their rules at the same log position.</summary>

@@ -17,14 +17,15 @@ import members
 
 SMALL_SEGMENTS = ['--set', 'segmentBytes=33554432']
 EARLY_SNAPSHOTS = ['--set', 'snapshotDueBytes=1048576']
-JOINED = ['--cluster-name', 'stored', '--set', 'clusterSecret=the secret of the stored test cluster']
+SECRET = 'the secret of the stored test cluster'
+JOINED = ['--cluster-name', 'stored', '--set', 'secret=' + SECRET]
 GROUPS = {'r': '--partitions 4', 'k': '--partitions 8 --partition-by key', 'z': '--partitions 2 --protocol zab --partition-by key'}
 # name: members, groups, whether the partitions have snapshots, whether the members are killed
 CLUSTERS = {
     'keyed-alone-killed': (1, ['k'], True, True),
     'keyed-groups': (3, list(GROUPS), True, False),
     'keyed-groups-killed': (3, list(GROUPS), False, True),
-    'joined-killed': (3, list(GROUPS), True, True),
+    'secret-killed': (3, list(GROUPS), False, True),
 }
 
 
@@ -40,13 +41,16 @@ def force_snapshots(groups):
 
 def record(quorate, stored, out, name):
     count, created, snapshots, kill = CLUSTERS[name]
-    flags = SMALL_SEGMENTS + (EARLY_SNAPSHOTS if snapshots else []) + (JOINED if name.startswith('joined') else [])
+    secured = name.startswith('secret')
+    flags = SMALL_SEGMENTS + (EARLY_SNAPSHOTS if snapshots else []) + (JOINED if secured else [])
+    env = dict(os.environ, QUORATE_SECRET=SECRET) if secured else None
+    key = ';clientKey=' + subprocess.check_output([quorate, 'client-key'], env=env, text=True).strip() if secured else ''
     groups = ['default'] + created
     with tempfile.TemporaryDirectory() as folder:
         with members.running(quorate, folder, count, flags, kill) as servers:
             for group in created:
-                subprocess.check_call([quorate, 'groups', 'create', group, '--servers', servers] + GROUPS[group].split())
-            subprocess.check_call([stored, 'fill', servers] + groups)
+                subprocess.check_call([quorate, 'groups', 'create', group, '--servers', servers] + GROUPS[group].split(), env=env)
+            subprocess.check_call([stored, 'fill', servers + key] + groups)
             if snapshots:
                 force_snapshots(groups)
             if name == 'keyed-groups':
@@ -56,8 +60,8 @@ def record(quorate, stored, out, name):
         members.punch_holes(folder)
         subprocess.check_call(['tar', '-cSJf', '%s/%s.tar.xz' % (out, name)] + ['d%d' % (i + 1) for i in range(count)], cwd=folder)
         with members.running(quorate, folder, count, flags, kill=True) as servers:
-            lines = subprocess.check_output([stored, 'show', servers] + groups, text=True).splitlines()
-    facts = dict(members=count, arguments=flags, groups=groups, stopped='SIGKILL' if kill else 'SIGTERM', lines=lines)
+            lines = subprocess.check_output([stored, 'show', servers + key] + groups, text=True).splitlines()
+    facts = dict(members=count, arguments=flags, groups=groups, stopped='SIGKILL' if kill else 'SIGTERM', key=key, lines=lines)
     with open('%s/%s.typed' % (out, name), 'w') as file:
         json.dump(facts, file, indent=0, ensure_ascii=False)
 

@@ -98,7 +98,7 @@ def run_kazoo(address):
 
 
 def run_stored(program, address):
-    # Stored3 reads a port up to the first comma.
+    # The program reads a port up to the first comma.
     servers = '%s,%s;sessionTimeout=00:00:%d' % (address, address, SESSION_SECONDS)
     for verb in 'fill', 'show':
         subprocess.check_output([program, verb, servers, 'default', 'g'])
@@ -147,11 +147,11 @@ def capture(quorate, run_client, group=()):
 
 
 def without_frameworks(events):
-    """Ends each run of the program where it starts Orleans and its job, because the responses then depend on the time of day."""
-    silos = {connection for connection, event, data in events if event == '>' and b'orleans:' in data}
+    """Ends each run of the program where it starts Orleans and its jobs, because the responses then depend on the time of day."""
+    hosts = {connection for connection, event, data in events if event == '>' and (b'orleans:' in data or b'"owners":' in data)}
     last_omitted = 0
     for connection, event, data in events:
-        if connection in silos:
+        if connection in hosts:
             last_omitted = connection
         if connection > last_omitted:
             yield connection, event, data

@@ -36,7 +36,7 @@ public sealed record EarlierRelease(string Name, string Commit, int Format, stri
 
     public static EarlierRelease Named(string name) => All.Single(release => release.Name == name);
 
-    /// <summary>Puts an unused address first, because Stored3 runs an Orleans silo on the ports 40 and 41 above the first server's.</summary>
+    /// <summary>Puts an unused address first, because a Stored program runs a silo on the ports 40 and 41 above the first server's.</summary>
     public static string ServersForStoredProgram(string servers) => $"127.0.0.1:{Ports.FreeRange(42)},{servers}";
 
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;

@@ -5,7 +5,8 @@ namespace Quorate.TestKit;
 
 /// <summary>A .typed file of the release tests: how a release ran a cluster, and what its Stored program printed for the data.</summary>
 /// <param name="Arguments">The flags of <c>quorate serve</c>.</param>
-public sealed partial record RecordedCluster(int Members, string[] Arguments, string[] Groups, string[] Lines)
+/// <param name="Key">The end of the connection string, with the client key that the release derived from the cluster's secret.</param>
+public sealed partial record RecordedCluster(int Members, string[] Arguments, string[] Groups, string[] Lines, string Key = "")
 {
     private static readonly JsonSerializerOptions s_camelCase = new(JsonSerializerDefaults.Web);
 
@@ -23,7 +24,7 @@ public sealed partial record RecordedCluster(int Members, string[] Arguments, st
         return groups.SelectMany(group => ofOneGroup.Select(line => $"{group} {line}")).Concat(ofFrameworks);
     }
 
-    /// <summary>Removes the version of an entry or the time of a change, which differ between runs, from a printed line.</summary>
+    /// <summary>Removes the versions, times and random values, which differ between runs, from a printed line.</summary>
     public static string WithoutVersion(string line) => Version().Replace(line, "");
 
     private static string FolderOf(string release) => Checkout.PathOf($"tests/Quorate.Release.Tests/Released/{release}/typed");
@@ -31,6 +32,6 @@ public sealed partial record RecordedCluster(int Members, string[] Arguments, st
     private static RecordedCluster ReadFile(string path) =>
         JsonSerializer.Deserialize<RecordedCluster>(File.ReadAllText(path), s_camelCase)!;
 
-    [GeneratedRegex(@"(?<=\])@\d+|(?<= history) \S+(?=: )")]
+    [GeneratedRegex(@"(?<=\])@\d+|(?<= history) \S+(?=: )|(?<=^bank: .*); [-0-9a-f]{36} .*")]
     private static partial Regex Version();
 }
