@@ -1,4 +1,4 @@
-# Build from the root of the repository: docker build -f deploy/Dockerfile -t quorate:0.4.0 .
+# Build from the root of the repository: docker build -f deploy/Dockerfile -t quorate:0.5.0 .
 # For the native command, add: --build-arg NATIVE=true
 FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 # Some builders set TARGETARCH only with --platform.

@@ -142,6 +142,6 @@ public class CommandLineTests
     public void The_version_is_one_line()
     {
         string variant = TestedCommand.IsNative ? " (native)" : "";
-        Assert.Equal(new ProcessResult(0, $"quorate 0.4.0{variant}\n", ""), TestedCommand.Run("--version"));
+        Assert.Equal(new ProcessResult(0, $"quorate 0.5.0{variant}\n", ""), TestedCommand.Run("--version"));
     }
 }

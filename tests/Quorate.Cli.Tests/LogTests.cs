@@ -96,7 +96,7 @@ public partial class LogTests
         }
         var ours = log.GetSnapshot().Where(l => l.Category == "Quorate.Shell.QuorateMember").ToList();
         Assert.StartsWith(
-            "quorate 0.4.0 starts: member 1, alone, protocol raft, no persistent data (storage memory), process ",
+            "quorate 0.5.0 starts: member 1, alone, protocol raft, no persistent data (storage memory), process ",
             ours[0].Message,
             StringComparison.Ordinal
         );

@@ -23,7 +23,7 @@ internal sealed class FrontendOptions : ServingLimits
     public int MaxRequestBytes { get; init; } = Limits.MaxRequestBytes;
 
     /// <summary>Gets the version that four-letter words report: the compatible ZooKeeper version, then Quorate's.</summary>
-    public string VersionText { get; init; } = "3.9.5-quorate-0.4.0, built on 2026-12-26 00:00 UTC";
+    public string VersionText { get; init; } = "3.9.5-quorate-0.5.0, built on 2026-12-26 00:00 UTC";
 
     /// <summary>HOST:PORT of the client port, for `conf`.</summary>
     public string ClientAddress { get; init; } = "127.0.0.1:2181";
