@@ -7,10 +7,12 @@ namespace Quorate.Client;
 internal sealed class CallbackQueue : ReservedWork
 {
     private const int Capacity = 16 * 1024;
-    private readonly Queue<Action> _calls = new();
+    private const long MaxChars = 4 * 1024 * 1024;
+    private readonly Queue<(Action Call, long Chars)> _calls = new();
     private readonly string _name;
     private readonly Action _writeFailure; // created early, because the failure may be a full heap
     private Exception? _failure;
+    private long _chars;
     private bool _isRunning;
 
     /// <param name="name">Names what has failed.</param>
@@ -23,11 +25,13 @@ internal sealed class CallbackQueue : ReservedWork
     }
 
     /// <summary>Queues a call. Returns false, and drops it, if the queue or the heap is full.</summary>
-    public bool TryPost(Action call)
+    /// <param name="call">The call.</param>
+    /// <param name="chars">The length of the text that the call keeps in memory.</param>
+    public bool TryPost(Action call, long chars = 0)
     {
         lock (_calls)
         {
-            if (_calls.Count == Capacity || !TryEnqueue(call))
+            if (_calls.Count == Capacity || (chars > 0 && _chars >= MaxChars) || !TryEnqueue(call, chars))
                 return false;
             if (!_isRunning)
                 ClientThreads.Listeners.Post(this);
@@ -74,11 +78,12 @@ internal sealed class CallbackQueue : ReservedWork
         }
     }
 
-    private bool TryEnqueue(Action call)
+    private bool TryEnqueue(Action call, long chars)
     {
         try
         {
-            _calls.Enqueue(call);
+            _calls.Enqueue((call, chars));
+            _chars += chars;
             return true;
         }
         catch (OutOfMemoryException)
@@ -91,8 +96,9 @@ internal sealed class CallbackQueue : ReservedWork
     {
         lock (_calls)
         {
-            _isRunning = _calls.TryDequeue(out var call);
-            return call;
+            _isRunning = _calls.TryDequeue(out var next);
+            _chars -= next.Chars;
+            return next.Call;
         }
     }
 }

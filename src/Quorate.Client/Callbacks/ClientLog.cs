@@ -35,7 +35,7 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
             return;
         try
         {
-            if (!TryPost(kind, level, text, cause))
+            if (!TryPost(kind, level, LongText.Shorten(text, LongText.MaxLogChars), cause))
                 Interlocked.Increment(ref _dropped);
         }
         catch (OutOfMemoryException)
@@ -57,7 +57,10 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
     public Task FlushAsync() => _queue.FlushAsync(TimeSpan.FromSeconds(1));
 
     private bool TryPost(LogEvent kind, Severity level, string text, Exception? cause) =>
-        _queue.TryPost(() => Write(kind, level, text + cause));
+        _queue.TryPost(
+            () => Write(kind, level, LongText.Shorten(text + cause, 2 * LongText.MaxLogChars)),
+            (long)text.Length + (cause?.Message.Length ?? 0)
+        );
 
     private static Severity LowestWithoutLogger(LogEvent kind) =>
         kind is LogEvent.ClientMissed or LogEvent.ClientMisuse or LogEvent.ClientContention or LogEvent.ClientComponent

@@ -12,7 +12,7 @@ internal sealed class ConnectionAudit(IAudit audit, Connection connection)
     /// <summary>The number of parts of a multi that a record names.</summary>
     private const int NamedPaths = 16;
 
-    private const int MaxRefusedPathBytes = 1024;
+    private const int MaxPathBytes = 1024;
 
     private readonly AuditedClient _records = new(audit, connection);
 
@@ -24,7 +24,7 @@ internal sealed class ConnectionAudit(IAudit audit, Connection connection)
         var r = new ByteReader(request);
         r.Sized();
         var op = (TreeOp)r.Byte();
-        _records.Begin(user, NameOf(op), op == TreeOp.Multi ? DescribeParts(ref r) : Encoding.UTF8.GetString(r.Sized()));
+        _records.Begin(user, NameOf(op), op == TreeOp.Multi ? DescribeParts(ref r) : DescribePath(r.Sized()));
     }
 
     /// <summary>Completes the record of the oldest write, from its tree result.</summary>
@@ -50,12 +50,20 @@ internal sealed class ConnectionAudit(IAudit audit, Connection connection)
             ErrorCode.NotReadOnly => "the member is in read-only mode",
             _ => "the request is malformed or too large",
         };
-        string name = Encoding.UTF8.GetString(path[..Math.Min(path.Length, MaxRefusedPathBytes)]);
-        _records.Refuse(user, op == OpCode.Reconfig ? "reconfig" : NameOf((TreeOp)op), name, IAudit.Refused + reason);
+        _records.Refuse(user, op == OpCode.Reconfig ? "reconfig" : NameOf((TreeOp)op), DescribePath(path), IAudit.Refused + reason);
     }
 
     /// <summary>Records the outcome of all pending writes as unknown, because the client has disconnected.</summary>
     public void Leave() => _records.Leave();
+
+    /// <summary>Decodes only the start of a long path, because the record is kept until the write is decided.</summary>
+    private static string DescribePath(ReadOnlySpan<byte> path) =>
+        path.Length <= MaxPathBytes
+            ? Encoding.UTF8.GetString(path)
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"{Encoding.UTF8.GetString(path[..MaxPathBytes])}[{path.Length - MaxPathBytes} bytes omitted]"
+            );
 
     private static string DescribeParts(ref ByteReader r)
     {
@@ -64,7 +72,7 @@ internal sealed class ConnectionAudit(IAudit audit, Connection connection)
         for (int i = 0; i < Math.Min(count, NamedPaths) && r.Ok; i++)
         {
             var part = SubRequest.Read((TreeOp)r.Byte(), ref r);
-            parts.Add($"{NameOf(part.Op)} {Encoding.UTF8.GetString(part.Path)}");
+            parts.Add($"{NameOf(part.Op)} {DescribePath(part.Path)}");
         }
         if (count > NamedPaths)
             parts.Add(string.Create(CultureInfo.InvariantCulture, $"and {count - NamedPaths} more"));

@@ -1,10 +1,14 @@
 namespace Quorate.Hosting;
 
 /// <summary>A bounded queue for one reading thread. Writers never wait: when it is full, new items are dropped and counted.</summary>
-internal class DroppingQueue<T>(int capacity)
+/// <param name="capacity">The limit in items.</param>
+/// <param name="maxChars">The limit for the text of all items together.</param>
+/// <param name="charsOf">Returns the length of an item's text.</param>
+internal class DroppingQueue<T>(int capacity, int maxChars, Func<T, int> charsOf)
     where T : struct
 {
     private readonly Queue<T> _items = new();
+    private int _chars;
     private long _dropped;
     private volatile bool _hasEnded;
 
@@ -33,7 +37,12 @@ internal class DroppingQueue<T>(int capacity)
     public bool TryTake(out T item)
     {
         lock (_items)
-            return _items.TryDequeue(out item);
+        {
+            if (!_items.TryDequeue(out item))
+                return false;
+            _chars -= charsOf(item);
+            return true;
+        }
     }
 
     public void End()
@@ -47,11 +56,13 @@ internal class DroppingQueue<T>(int capacity)
 
     protected bool TryAdd(in T item)
     {
+        int chars = charsOf(item);
         lock (_items)
         {
-            if (_hasEnded || _items.Count == capacity)
+            if (_hasEnded || _items.Count == capacity || chars > maxChars - _chars)
                 return false;
             _items.Enqueue(item);
+            _chars += chars;
             Monitor.Pulse(_items);
             return true;
         }

@@ -8,16 +8,18 @@ internal readonly record struct TimedLogEvent(DateTimeOffset At, LogEvent Kind, 
 }
 
 /// <summary>A bounded queue for log events that never blocks the event loop. When it is full, new events are dropped and counted.</summary>
-internal sealed class EventLogQueue() : DroppingQueue<TimedLogEvent>(Capacity), IEventLog
+internal sealed class EventLogQueue() : DroppingQueue<TimedLogEvent>(Capacity, MaxChars, static logged => logged.Text.Length), IEventLog
 {
     public const int Capacity = 4096;
+    private const int MaxChars = 2 * 1024 * 1024;
 
-    public void Log(LogEvent kind, Severity level, string text) => Add(new TimedLogEvent(DateTimeOffset.UtcNow, kind, level, text));
+    public void Log(LogEvent kind, Severity level, string text) =>
+        Add(new TimedLogEvent(DateTimeOffset.UtcNow, kind, level, LongText.Shorten(text, LongText.MaxLogChars)));
 
     /// <summary>Completes when all events that are in the queue have been written, or at once if the queue is full or has ended.</summary>
     public Task FlushAsync()
     {
         var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        return TryAdd(new TimedLogEvent { Reached = reached }) ? reached.Task : Task.CompletedTask;
+        return TryAdd(new TimedLogEvent { Text = "", Reached = reached }) ? reached.Task : Task.CompletedTask;
     }
 }

@@ -15,13 +15,19 @@ namespace Quorate.Hosting;
 internal sealed class AuditLog : IAudit
 {
     private const int MaxQueuedChanges = 65_536;
+    private const int MaxQueuedChars = 8 * 1024 * 1024;
+    private const int MaxFieldChars = 4096;
     private const int BatchBytes = 256 * 1024;
     private static readonly JsonWriterOptions s_readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
     private readonly string _path;
     private readonly IEventLog _eventLog;
-    private readonly DroppingQueue<(DateTimeOffset At, AuditedChange Change)> _changes = new(MaxQueuedChanges);
+    private readonly DroppingQueue<(DateTimeOffset At, AuditedChange Change)> _changes = new(
+        MaxQueuedChanges,
+        MaxQueuedChars,
+        static line => CharsOf(line.Change)
+    );
     private readonly ArrayBufferWriter<byte> _batch = new(4096);
     private readonly TaskCompletionSource _written = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _missing;
@@ -49,7 +55,7 @@ internal sealed class AuditLog : IAudit
         options.AuditLog.Length > 0
         && Path.GetDirectoryName(Path.GetFullPath(options.AuditLog)) == Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.Data));
 
-    public void Changed(in AuditedChange change) => _changes.Add((DateTimeOffset.UtcNow, change));
+    public void Changed(in AuditedChange change) => _changes.Add((DateTimeOffset.UtcNow, Shorten(change)));
 
     /// <summary>Audits a change that an operator or the embedding application requested.</summary>
     public static Task RecordAsync(AuditLog? audit, string what, string name, Task change) =>
@@ -88,6 +94,24 @@ internal sealed class AuditLog : IAudit
         _changes.End();
         return _written.Task;
     }
+
+    private static AuditedChange Shorten(in AuditedChange change) =>
+        new(Shorten(change.Who), Shorten(change.From), Shorten(change.What), Shorten(change.Name), Shorten(change.Outcome), change.Zxid)
+        {
+            Group = change.Group is null ? null : Shorten(change.Group),
+            Transaction = change.Transaction is null ? null : Shorten(change.Transaction),
+        };
+
+    private static string Shorten(string field) => LongText.Shorten(field, MaxFieldChars);
+
+    private static int CharsOf(in AuditedChange change) =>
+        change.Who.Length
+        + change.From.Length
+        + change.What.Length
+        + change.Name.Length
+        + change.Outcome.Length
+        + (change.Group?.Length ?? 0)
+        + (change.Transaction?.Length ?? 0);
 
     private void WriteAll()
     {
