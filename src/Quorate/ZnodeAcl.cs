@@ -23,13 +23,13 @@ internal readonly record struct ZnodeAcl(int Permissions, string Scheme, string 
     {
         bool isAdmin = tree.Allows(tree.Access(node), TreePerms.Admin, identities);
         var reader = tree.Acl(tree.Access(node));
-        var entries = new ZnodeAcl[reader.Count];
-        for (int i = 0; reader.Next(); i++)
+        var entries = new List<ZnodeAcl>();
+        while (reader.Next())
         {
             var entry = new ZnodeAcl(reader.Perms, Encoding.UTF8.GetString(reader.Scheme), Encoding.UTF8.GetString(reader.Id));
-            entries[i] = isAdmin ? entry : entry.Hidden();
+            entries.Add(isAdmin ? entry : entry.Hidden());
         }
-        return entries;
+        return [.. entries];
     }
 
     /// <summary>Writes the property "acl".</summary>

@@ -78,6 +78,10 @@ internal sealed class MachineStore
     /// <summary>Returns null if a piece is missing or damaged.</summary>
     public async Task<Checkpoint?> ReadAsync(StateMachineSnapshot snapshot, CancellationToken token)
     {
+        var pieces = _pieces.From(KeyOf(snapshot.Position, 0)).Until(KeyOf(snapshot.Position + 1, 0));
+        long maxBytes = Math.Min(await pieces.CountAsync(token).ConfigureAwait(false) * PieceBytes, Array.MaxLength);
+        if (snapshot.Bytes < 0 || snapshot.Bytes > maxBytes)
+            return null;
         byte[] bytes = new byte[snapshot.Bytes];
         for (int offset = 0; offset < bytes.Length; offset += PieceBytes)
         {

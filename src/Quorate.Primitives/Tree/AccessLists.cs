@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
@@ -14,10 +16,11 @@ internal sealed class AccessLists
 
     private const ulong HashSeed = 0xAC1;
     private const int MaxLists = 1 << 26;
-    private List[] _lists = new List[8];
+    private ListTable _lists = new();
     private int[] _buckets = new int[8];
     private int _limit;
     private int _free;
+    private int _next; // every lower number is in use or in the free list
 
     public AccessLists() => Clear();
 
@@ -28,7 +31,7 @@ internal sealed class AccessLists
     /// <summary>One more than the highest number in use.</summary>
     public int Limit => _limit;
 
-    public bool IsLive(int list) => list > 0 && list < _limit && _lists[list].Bytes is not null;
+    public bool IsLive(int list) => _lists.Contains(list);
 
     public byte[] BytesOf(int list) => _lists[list].Bytes!;
 
@@ -60,9 +63,9 @@ internal sealed class AccessLists
             _free = _lists[list].Next;
         else
         {
-            if (_limit == _lists.Length)
-                Array.Resize(ref _lists, _limit * 2);
-            list = _limit++;
+            while (IsLive(_next))
+                _next++;
+            list = _next++;
         }
         Enter(list, bytes.ToArray(), hash);
         _lists[list].Holders = 1;
@@ -71,9 +74,9 @@ internal sealed class AccessLists
 
     public void Clear()
     {
-        _lists = new List[8];
+        _lists = new();
         _buckets = new int[8];
-        _limit = 1;
+        _limit = _next = 1;
         _free = Count = 0;
         Bytes = 0;
         Intern(Canonical(TreePerms.All));
@@ -85,37 +88,25 @@ internal sealed class AccessLists
     {
         if (list <= ReadOnly)
             return IsLive(list) && bytes.SequenceEqual(_lists[list].Bytes);
-        if (list >= MaxLists)
+        if (list >= MaxLists || IsLive(list))
             return false;
-        while (list >= _lists.Length)
-            Array.Resize(ref _lists, _lists.Length * 2);
-        if (_lists[list].Bytes is not null)
-            return false;
-        _limit = Math.Max(_limit, list + 1);
         Enter(list, bytes.ToArray(), Hash64.Of(bytes, HashSeed));
         return true;
     }
 
-    /// <summary>Ends a restore by freeing unreferenced lists and unused numbers.</summary>
+    /// <summary>Ends a restore by freeing unreferenced lists.</summary>
     public void EndRestore()
     {
-        _free = 0;
-        for (int i = _limit - 1; i > ReadOnly; i--)
-        {
-            if (_lists[i].Bytes is null)
-            {
-                _lists[i].Next = _free;
-                _free = i;
-            }
-            else if (_lists[i].Holders == 0)
-                Remove(i);
-        }
+        foreach (int list in _lists.Numbers())
+            if (_lists[list].Holders == 0)
+                Remove(list);
     }
 
     private void Enter(int list, byte[] bytes, ulong hash)
     {
-        if (Count >= _buckets.Length)
+        if (Count + 1 >= _buckets.Length)
             Grow();
+        _limit = Math.Max(_limit, list + 1);
         int bucket = (int)hash & _buckets.Length - 1;
         _lists[list] = new List
         {
@@ -137,16 +128,16 @@ internal sealed class AccessLists
         Bytes -= _lists[list].Bytes!.Length;
         Count--;
         _lists[list] = new List { Next = _free };
-        _free = list;
+        if (list < _next)
+            _free = list;
     }
 
     private void Grow()
     {
         _buckets = new int[_buckets.Length * 2];
-        for (int i = 1; i < _limit; i++)
+        _lists.Grow(_buckets.Length);
+        foreach (int i in _lists.Numbers())
         {
-            if (_lists[i].Bytes is null)
-                continue;
             int bucket = (int)_lists[i].Hash & _buckets.Length - 1;
             _lists[i].Next = _buckets[bucket];
             _buckets[bucket] = i;
@@ -159,6 +150,33 @@ internal sealed class AccessLists
         TreeRequests.Acls(w, 1);
         TreeRequests.Acl(w, perms, "world"u8, "anyone"u8);
         return w.Written.ToArray();
+    }
+
+    /// <summary>
+    /// Stores lists by number. The array grows with the number of lists, so a high number from a snapshot is kept in a dictionary.
+    /// </summary>
+    private sealed class ListTable
+    {
+        private readonly SortedDictionary<int, StrongBox<List>> _high = [];
+        private List[] _low = new List[8];
+
+        public ref List this[int list] => ref (uint)list < (uint)_low.Length ? ref _low[list] : ref High(list).Value;
+
+        public bool Contains(int list) => ((uint)list < (uint)_low.Length || _high.ContainsKey(list)) && this[list].Bytes is not null;
+
+        public int[] Numbers() => [.. Enumerable.Range(0, _low.Length).Concat(_high.Keys).Where(Contains)];
+
+        public void Grow(int length)
+        {
+            Array.Resize(ref _low, length);
+            foreach (var (list, box) in _high.TakeWhile(high => high.Key < length).ToArray())
+            {
+                _low[list] = box.Value;
+                _high.Remove(list);
+            }
+        }
+
+        private StrongBox<List> High(int list) => _high.TryGetValue(list, out var box) ? box : _high[list] = new();
     }
 
     private struct List

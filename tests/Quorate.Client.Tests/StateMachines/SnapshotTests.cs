@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Quorate.Client.StateMachines;
 
 namespace Quorate.Client.Tests.StateMachines;
 
@@ -23,6 +24,18 @@ public class SnapshotTests : MachineTest
     {
         await StoreThreeAsync();
         await Pieces.SetAsync((await Pieces.ReadAllAsync().LastAsync()).Key, [1, 2, 3]);
+        Assert.Equal(3, (await OpenAsync<Bank>()).QueryLocal(b => b.Balances["ada"]));
+        await Wait.UntilAsync(() => Logged.Contains("cannot use its snapshot"));
+    }
+
+    [Theory, InlineData(-1), InlineData(int.MaxValue), InlineData(long.MaxValue)]
+    public async Task A_snapshot_whose_size_exceeds_its_pieces_counts_as_damaged(long bytes)
+    {
+        await StoreThreeAsync();
+        await new MachineStore(Client, "bank").UpdateCatalogAsync(
+            catalog => catalog with { Snapshots = [.. catalog.Snapshots[..^1], catalog.Snapshots[^1] with { Bytes = bytes }] },
+            default
+        );
         Assert.Equal(3, (await OpenAsync<Bank>()).QueryLocal(b => b.Balances["ada"]));
         await Wait.UntilAsync(() => Logged.Contains("cannot use its snapshot"));
     }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Compression;
 
@@ -9,6 +10,7 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class BackupReader
 {
+    private const int FirstPieceBytes = 64 * 1024;
     private readonly Stream _input;
     private readonly ByteWriter _stored = new(256);
     private readonly ByteWriter _expanded = new();
@@ -104,11 +106,17 @@ internal sealed class BackupReader
     private ReadOnlyMemory<byte> ReadChecked(int count)
     {
         _stored.Clear();
-        var bytes = _stored.Take(count + BackupFormat.ChecksumBytes);
-        int read = _input.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-        BytesRead += read;
-        if (read < bytes.Length)
-            throw new InvalidDataException($"the backup is truncated after {BytesRead} bytes. Copy the file again, or use another backup");
+        for (int length = count + BackupFormat.ChecksumBytes; _stored.Length < length; )
+        {
+            var piece = NextPiece(_stored, length);
+            int read = _input.ReadAtLeast(piece, piece.Length, throwOnEndOfStream: false);
+            BytesRead += read;
+            if (read < piece.Length)
+                throw new InvalidDataException(
+                    $"the backup is truncated after {BytesRead} bytes. Copy the file again, or use another backup"
+                );
+        }
+        var bytes = _stored.Written;
         _checksum = Crc32C.Continue(_checksum, bytes[..count]);
         if (BinaryPrimitives.ReadUInt32LittleEndian(bytes[count..]) != ~_checksum)
             throw Corrupted("a checksum does not match");
@@ -118,10 +126,23 @@ internal sealed class BackupReader
     private ReadOnlyMemory<byte> Expand(ReadOnlySpan<byte> stored, int length)
     {
         _expanded.Clear();
-        if (!BrotliDecoder.TryDecompress(stored, _expanded.Take(length), out int written) || written != length)
+        using var decoder = new BrotliDecoder();
+        var status = OperationStatus.DestinationTooSmall;
+        while (status == OperationStatus.DestinationTooSmall && _expanded.Length < length)
+        {
+            var piece = NextPiece(_expanded, length);
+            status = decoder.Decompress(stored, piece, out int consumed, out int written);
+            stored = stored[consumed..];
+            _expanded.Length -= piece.Length - written;
+        }
+        if (status != OperationStatus.Done || _expanded.Length != length)
             throw Corrupted("a record cannot be decompressed");
         return _expanded.Array.AsMemory(0, length);
     }
+
+    /// <summary>Extends a buffer only in proportion to the bytes that have arrived, because the length in a file can be wrong.</summary>
+    private static Span<byte> NextPiece(ByteWriter buffer, int length) =>
+        buffer.Take(Math.Min(length - buffer.Length, Math.Max(FirstPieceBytes, buffer.Length)));
 
     private InvalidDataException Corrupted(string reason) =>
         new($"the backup is corrupted near byte {BytesRead}: {reason}. Copy the file again, or use another backup");

@@ -117,7 +117,7 @@ internal sealed class TreeExport
 
     private static ZooKeeperAcl[] Decode(AclReader list)
     {
-        var entries = new List<ZooKeeperAcl>(list.Count);
+        var entries = new List<ZooKeeperAcl>();
         while (list.Next())
             entries.Add(new(list.Perms, Encoding.UTF8.GetString(list.Scheme), Encoding.UTF8.GetString(list.Id)));
         return [.. entries];
