@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Microsoft.Extensions.Configuration;
 using Quorate.Cli.Data;
 using Quorate.Commands;
 
@@ -23,15 +22,19 @@ internal sealed class SettingsLoad(QuorateMap<string, byte[]> map, QuorateClient
 
     public async Task CheckAsync()
     {
-        var loaded = Parse();
-        foreach (var section in loaded.GetChildren())
+        var loaded = new SettingsFile(file);
+        var local = new SortedSet<string>(StringComparer.OrdinalIgnoreCase);
+        foreach (var (key, value) in loaded.All)
         {
-            if (s_localSections.Contains(section.Key, StringComparer.OrdinalIgnoreCase))
-                Warnings.Add($"the section {section.Key} is not loaded: keep it in each instance's own configuration");
-            else
-                foreach (var (key, value) in section.AsEnumerable().Where(static setting => setting.Value is not null))
-                    _settings[key] = value!;
+            string section = key.Split(':', 2)[0];
+            if (s_localSections.Contains(section, StringComparer.OrdinalIgnoreCase))
+                local.Add(section);
+            else if (value is not null)
+                _settings[key] = value;
         }
+        Warnings.AddRange(
+            local.Select(static section => $"the section {section} is not loaded: keep it in each instance's own configuration")
+        );
         if (_settings.FirstOrDefault(static setting => (setting.Key + setting.Value).Contains(Undecodable)).Key is { } garbled)
             throw new CommandException($"the setting {garbled} has an invalid character. Save the file as UTF-8");
         string[] stored = await map.ReadAllAsync().Select(static entry => entry.Key).ToArrayAsync();
@@ -39,7 +42,7 @@ internal sealed class SettingsLoad(QuorateMap<string, byte[]> map, QuorateClient
             throw new CommandException($"the map \"{map.Name}\" is not empty. {LoadCommand.ExistingDataAdvice}", 1);
         // A key that differs only in case could override the loaded one.
         _obsolete = [.. stored.Except(_settings.Keys).Where(key => existing == ExistingData.Replace || _settings.ContainsKey(key))];
-        foreach (string key in stored.Except(_obsolete).Where(key => IsSurplusItem(loaded, key)))
+        foreach (string key in stored.Except(_obsolete).Where(loaded.IsSurplusItem))
             Warnings.Add($"{DataOutput.Sanitize(key)} stays, although the file's array is shorter: remove that key, or use --replace");
     }
 
@@ -54,27 +57,4 @@ internal sealed class SettingsLoad(QuorateMap<string, byte[]> map, QuorateClient
                 return Task.CompletedTask;
             }
         );
-
-    /// <summary>Determines whether a stored key belongs to an item past the end of one of the file's arrays.</summary>
-    private bool IsSurplusItem(IConfiguration loaded, string key) =>
-        !_settings.ContainsKey(key)
-        && ConfigurationPath.GetParentPath(key) is { } parent
-        && (
-            loaded.GetSection(parent).Exists()
-                ? uint.TryParse(ConfigurationPath.GetSectionKey(key), out _)
-                    && (loaded[parent] is "" || loaded.GetSection(parent).GetSection("0").Exists())
-                : IsSurplusItem(loaded, parent)
-        );
-
-    private IConfigurationRoot Parse()
-    {
-        try
-        {
-            return new ConfigurationBuilder().AddJsonStream(file).Build();
-        }
-        catch (Exception invalid) when (invalid is JsonException or FormatException)
-        {
-            throw new CommandException($"the file is not valid as an appsettings.json: {invalid.Message}");
-        }
-    }
 }

@@ -4,8 +4,9 @@ using Microsoft.Extensions.Options;
 namespace Quorate.Client;
 
 /// <summary>Provides the entries of a map as settings, follows them through any outage, and withholds invalid ones.</summary>
-internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSource
+internal class MapSettings(string map) : IndexedSettings, IConfigurationSource
 {
+    private const string AllOptions = "of the application";
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5);
     private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _updating = new();
@@ -46,6 +47,9 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
 
     /// <summary>Gets the log of a client that only this source uses, and that was created before the host's logging.</summary>
     public virtual ClientLog? OwnLog => null;
+
+    /// <summary>Gets whether the map is read for the first time, or the host is waiting for valid settings.</summary>
+    private bool IsStarting => _validator is null ? !Loaded.IsCompleted : !_hasValidSettings && HasValues;
 
     public static IEnumerable<MapSettings> AllIn(IConfiguration? configuration) =>
         (configuration as IConfigurationRoot)?.Providers.OfType<MapSettings>() ?? [];
@@ -172,10 +176,13 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
 
     private void Update(ClientLog log)
     {
-        var faults = _validator?.Validate(_latest, _hasValidSettings ? _published : null) ?? [];
+        var faults =
+            _latest.Oversized.Count > 0
+                ? [new(AllOptions, [.. _latest.Oversized], ExpansionBudget.Refusal)]
+                : _validator?.Validate(_latest, _hasValidSettings ? _published : null) ?? [];
         if (faults.Count > 0)
         {
-            if (!_hasValidSettings && HasValues) // the host is waiting, and its own validation must see a partial correction
+            if (IsStarting) // the host's own validation must see a partial correction, and nothing may read defaults
                 ReportListener(Reload(_latest), log);
             Reject(faults, log);
             return;
@@ -201,7 +208,7 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
             {
                 string reason = SettingsFault.Redact(refusal.Message, _latest.Values.Values);
                 _hasValidSettings = true;
-                Reject([new("of the application", _latest.EntriesOf(_latest.ChangesSince(before), before), reason)], log);
+                Reject([new(AllOptions, _latest.EntriesOf(_latest.ChangesSince(before), before), reason)], log);
                 return false;
             }
             thrown = Reload(_latest); // the change was not the cause
@@ -217,9 +224,10 @@ internal class MapSettings(string map) : ConfigurationProvider, IConfigurationSo
 
     private void Reject(List<SettingsFault> faults, ClientLog log)
     {
-        string effect = _hasValidSettings
-            ? "The last valid settings stay in use, and no other change applies until this is corrected."
-            : "If the reason concerns another configuration source, correct that source instead.";
+        string effect =
+            _hasValidSettings || _validator is null
+                ? "The last valid settings stay in use, and no other change applies until this is corrected."
+                : "If the reason concerns another configuration source, correct that source instead.";
         string rejection = $"The settings in {this} are rejected. {string.Join(' ', faults.Select(fault => fault.Describe(map)))} {effect}";
         if (rejection != _rejection)
             log.Log(LogEvent.Setting, Severity.Error, rejection);

@@ -17,6 +17,7 @@ internal sealed record SettingsFault(string Options, string[] Keys, string Reaso
             .OfType<string>()
             .Select(static value => value.Trim())
             .Where(static value => value.Length >= MinSecretLength)
+            .Distinct()
             .OrderByDescending(static value => value.Length)
             .Aggregate(message, static (text, value) => text.Replace(value, "***", StringComparison.Ordinal));
 

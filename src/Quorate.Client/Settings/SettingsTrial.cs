@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 
 namespace Quorate.Client;
@@ -7,7 +6,7 @@ namespace Quorate.Client;
 /// Creates one options object while the current thread, and no other, sees proposed settings in place of those of a map. It records what
 /// was read and what failed.
 /// </summary>
-internal sealed class SettingsTrial : ConfigurationProvider
+internal sealed class SettingsTrial : IndexedSettings
 {
     [ThreadStatic]
     private static SettingsTrial? s_current;

@@ -12,6 +12,7 @@ internal sealed class StoredSettings
 {
     private readonly Dictionary<string, string> _entryOf = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<(string Setting, string Entry)> _overridden = [];
+    private readonly ExpansionBudget _budget = new();
     private readonly string _entry = "";
 
     /// <summary>Converts entries. If several have the same setting, whose case is ignored, the last one wins.</summary>
@@ -28,6 +29,9 @@ internal sealed class StoredSettings
 
     /// <summary>Gets the settings that are not valid Unicode.</summary>
     public HashSet<string> Unreadable { get; } = [];
+
+    /// <summary>Gets the keys of the entries that were left out, because their settings exceed the <see cref="ExpansionBudget"/>.</summary>
+    public List<string> Oversized { get; } = [];
 
     /// <summary>Gets the settings of entries that have no effect, each with the key of the entry that has.</summary>
     public IEnumerable<(string Setting, string Loser, string Winner)> Conflicts =>
@@ -61,7 +65,10 @@ internal sealed class StoredSettings
         try
         {
             using var read = JsonDocument.Parse(json);
-            Add(key, read.RootElement);
+            if (_budget.TryReserve(key, json.Span))
+                Add(key, read.RootElement);
+            else
+                Oversized.Add(key);
         }
         catch (JsonException)
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Quorate.Client;
 
 namespace Quorate;
 
@@ -16,6 +17,8 @@ internal sealed class JsonSettings
     private readonly string _file;
     private readonly List<GivenSetting> _given = [];
     private bool _hasSection;
+    private int _line = 1;
+    private int _counted;
 
     private JsonSettings(byte[] utf8, string file)
     {
@@ -56,8 +59,9 @@ internal sealed class JsonSettings
         reader.Read();
         if (reader.TokenType != JsonTokenType.StartObject)
             throw new QuorateConfigurationException($"{_file} must be one JSON object; {ExampleHint}");
+        if (!new ExpansionBudget().TryReserve("", _utf8))
+            throw new QuorateConfigurationException($"{_file} cannot be read: {ExpansionBudget.Refusal}");
         ReadObject(ref reader, "");
-        reader.Read(); // throws when something follows
     }
 
     private void ReadObject(ref Utf8JsonReader reader, string prefix)
@@ -65,7 +69,7 @@ internal sealed class JsonSettings
         while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)
         {
             string key = prefix + reader.GetString();
-            int line = _utf8.AsSpan(0, (int)reader.TokenStartIndex).Count((byte)'\n') + 1;
+            int line = LineAt((int)reader.TokenStartIndex);
             reader.Read();
             if (reader.TokenType == JsonTokenType.StartObject)
             {
@@ -79,6 +83,13 @@ internal sealed class JsonSettings
             else if (reader.TokenType != JsonTokenType.Null)
                 _given.Add(new GivenSetting(key, ReadValue(ref reader), SourceAt(line)));
         }
+    }
+
+    private int LineAt(int offset)
+    {
+        _line += _utf8.AsSpan(_counted..offset).Count((byte)'\n');
+        _counted = offset;
+        return _line;
     }
 
     private string SourceAt(int line) => string.Create(CultureInfo.InvariantCulture, $"{_file} line {line}");

@@ -50,6 +50,29 @@ public sealed class SettingsValidationTests : HostTestBase
         Assert.DoesNotContain(Log.Messages(), static line => line.Contains("0,2x") || line.Contains("settings KEY"));
     }
 
+    [Fact]
+    public async Task A_value_that_expands_too_far_is_rejected_while_the_application_runs_and_when_it_starts()
+    {
+        var running = await StartAsync(Build(b => b.AddQuorate(OnDisk, "settings")));
+        await SetAsync(running, "Billing:Rate", "0.19");
+        await using var client = QuorateClient.Create(_address);
+        var wide = client.GetMap<string, Dictionary<string, int[]>>("settings");
+
+        await wide.SetAsync("Wide", new() { [new string('n', 40_000)] = new int[20_000] });
+        await MapOf(running).SetAsync("Billing:Rate", "0.07");
+
+        await WaitForLogAsync(LogLevel.Error, "`quorate map undo settings Wide`");
+        Assert.Equal("0.19", running.Services.GetRequiredService<IConfiguration>()["Billing:Rate"]);
+        await running.StopAsync();
+        var restarted = Build(b => b.AddQuorate(OnDisk, "settings"));
+        var starting = StartAsync(restarted);
+        await await Task.WhenAny(starting, WaitForLogAsync(LogLevel.Warning, "starts when its settings are valid"));
+        Assert.False(starting.IsCompleted);
+        Assert.Equal("0.07", restarted.Services.GetRequiredService<IConfiguration>()["Billing:Rate"]);
+        await wide.RemoveAsync("Wide");
+        await starting;
+    }
+
     [Theory, InlineData("0,2x"), InlineData("1999"), InlineData(null)]
     public async Task The_member_runs_while_the_application_waits_for_valid_settings(string? value)
     {
