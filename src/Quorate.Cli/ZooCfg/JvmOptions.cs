@@ -44,11 +44,12 @@ internal static partial class JvmOptions
                 configuration.Try(() => shell.Read(script));
         }
         var inherited = WordsOf(environment);
+        var inheritedSet = inherited.ToHashSet();
         var final = WordsOf(values);
         // An option of the environment remains, with the lowest precedence, if a script replaces its variable.
         foreach (var (word, variable) in inherited.Except(final).Concat(final).Reverse().DistinctBy(static o => o.Word).Reverse())
         {
-            var source = inherited.Contains((word, variable)) ? variable : shell.SourceOf(word) ?? variable;
+            var source = inheritedSet.Contains((word, variable)) ? variable : shell.SourceOf(word) ?? variable;
             if (IsOption(word))
                 configuration.Add(Parse(word, source));
             else

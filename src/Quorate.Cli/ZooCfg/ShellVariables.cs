@@ -11,14 +11,14 @@ namespace Quorate.Cli.ZooCfg;
 internal sealed partial class ShellVariables(Dictionary<string, string> values)
 {
     private const int MaxFiles = 32;
+    private const int MaxExpandedMiB = 8;
     private readonly Dictionary<string, ZooSource> _sources = [];
-    private readonly List<string> _candidates = [];
+    private readonly HashSet<string> _candidates = [];
     private int _files;
+    private long _expanded;
 
     /// <summary>Gets the words of commands and assignments that could be options, whether or not they reach the JVM.</summary>
-    public IEnumerable<string> Candidates => _candidates.Distinct();
-
-    public string? ValueOf(string name) => values.GetValueOrDefault(name);
+    public IEnumerable<string> Candidates => _candidates;
 
     /// <summary>Returns the file and line in which a word first appears.</summary>
     public ZooSource? SourceOf(string word) => _sources.GetValueOrDefault(word);
@@ -39,6 +39,18 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
         {
             throw new CommandException($"cannot read the JVM options in {path} line {lexer.Line}: {error.Message}");
         }
+    }
+
+    /// <summary>Limits all expansions together, because each short reference can repeat a long value.</summary>
+    private string? ValueOf(string name)
+    {
+        string? value = values.GetValueOrDefault(name);
+        _expanded += value?.Length ?? 0;
+        return _expanded <= MaxExpandedMiB << 20
+            ? value
+            : throw new FormatException(
+                $"its variables expand to more than {MaxExpandedMiB} MiB in total; assign the options in fewer steps"
+            );
     }
 
     private void ReadCommands(ShellLexer lexer, string path, int depth)
@@ -84,7 +96,7 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
             {
                 command ??= word;
                 bool mayAssign = command is "eval" or "export" or "declare" or "typeset" or "readonly" or "local";
-                _candidates.AddRange(Record(Assignment().Replace(word, ""), source).Where(w => mayAssign || JvmOptions.IsOption(w)));
+                _candidates.UnionWith(Record(Assignment().Replace(word, ""), source).Where(w => mayAssign || JvmOptions.IsOption(w)));
             }
             hasWords = !isOperator;
         }
@@ -96,7 +108,7 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
         bool isForServer = JvmOptions.Variables.Contains(name);
         // What looks like a later assignment may be none, as in a here-document, so replaced options are kept too.
         if (name != "CLIENT_JVMFLAGS")
-            _candidates.AddRange(words.Where(word => isForServer || JvmOptions.IsOption(word)));
+            _candidates.UnionWith(words.Where(word => isForServer || JvmOptions.IsOption(word)));
         if (!isConditional)
             values[name] = value;
         else if (!isForServer)

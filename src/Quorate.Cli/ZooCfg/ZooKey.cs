@@ -37,6 +37,11 @@ internal sealed record ZooKey(string[] Names, ZooKeyKind Kind, ZooKeyScope Scope
     /// <summary>Gets whether the member is less secure if this setting is missed.</summary>
     public bool Protects { get; init; }
 
-    public bool Matches(string key) =>
-        Names.Any(name => name.EndsWith('*') ? key.StartsWith(name[..^1], StringComparison.Ordinal) : name == key);
+    public bool Matches(string key)
+    {
+        foreach (string name in Names)
+            if (name.EndsWith('*') ? key.AsSpan().StartsWith(name.AsSpan(..^1)) : name == key)
+                return true;
+        return false;
+    }
 }

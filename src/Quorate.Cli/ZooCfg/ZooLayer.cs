@@ -86,8 +86,8 @@ internal sealed class ZooLayer(string? file, Dictionary<string, string> environm
             .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .ToLookup(static word => word == "*" || word.All(char.IsAsciiLetter));
         Zoo.Set(words, string.Join(',', items[true].DefaultIfEmpty("srvr")), words);
-        foreach (string item in items[false])
-            Zoo[words]!.Warn($"'{item}' enables no command; write only names and commas");
+        if (items.Contains(false))
+            Zoo[words]!.Warn($"'{string.Join(',', items[false])}' enables no command; write only names and commas");
         if (Zoo.Number(buffer, 0, long.MaxValue) is not { } bytes)
             return;
         Zoo.Set(buffer, Math.Min(bytes, Limits.MaxJuteBufferBytes), buffer);

@@ -49,7 +49,12 @@ internal static class Labels
                     + "\"-\", \"_\", \".\" or \"/\", as in zone=a";
                 return null;
             }
-            if (!isChoice && labels.FirstOrDefault(l => l.Key == label.Key) is { Key: not null } other && other != label)
+            if (
+                !isChoice
+                && labels.Count <= MaxCount
+                && labels.FirstOrDefault(l => l.Key == label.Key) is { Key: not null } other
+                && other != label
+            )
             {
                 reason = $"the label '{label.Key}' can have only one value, but both '{other.Value}' and '{label.Value}' were given";
                 return null;

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Quorate;
@@ -12,7 +13,7 @@ internal static partial class GroupKeys
     public static IEnumerable<GivenSetting> Join(IEnumerable<GivenSetting> layer)
     {
         GivenSetting first = default;
-        var parts = new List<(string Name, string Said)>(); // as they were written
+        var parts = new OrderedDictionary<string, StringBuilder>(); // by group, as they were written
         foreach (var given in layer)
         {
             if (!IsPartOfGroups(given.Name))
@@ -30,21 +31,17 @@ internal static partial class GroupKeys
                 (name, value) = (labels.Groups["group"].Value, LabelOptions(labels.Groups["key"].Value, value));
             else if (dot > 0 && IsGroupOption(last))
                 (name, value) = (name[..dot], $"{last}={value}");
-            int at = parts.FindIndex(p => p.Name == name);
-            if (at < 0)
-            {
-                at = parts.Count;
-                parts.Add((name, name));
-            }
+            if (!parts.TryGetValue(name, out var written))
+                parts[name] = written = new(name);
             bool isOfList = name.All(char.IsAsciiDigit) && !char.IsAsciiDigit(value.FirstOrDefault('0'));
-            parts[at] = (name, isOfList ? value : $"{parts[at].Said}:{value}");
+            (isOfList ? written.Clear() : written.Append(':')).Append(value);
         }
         if (parts.Count > 0)
             yield return first with
             {
                 Name = "groups",
                 Written = "",
-                Value = string.Join(',', parts.Select(p => p.Said)),
+                Value = string.Join(',', parts.Values),
             };
     }
 
@@ -58,6 +55,8 @@ internal static partial class GroupKeys
             if (equals >= 0)
                 key = part[..equals];
             words.Add("label=" + (equals >= 0 || key.Length == 0 ? part : $"{key}={part}"));
+            if (key.Length > Wire.Labels.MaxChars)
+                break; // this label is refused, and each further value would repeat its key
         }
         return string.Join(':', words);
     }

@@ -429,13 +429,20 @@ public static class Settings
         },
     ];
 
+    private static readonly ILookup<string, Setting> s_byLetters = (
+        from setting in All
+        from name in (string[])[setting.Name, setting.Alias]
+        where name.Length > 0
+        select (Letters: SettingValues.Normalize(name), Setting: setting)
+    ).ToLookup(static entry => entry.Letters, static entry => entry.Setting);
+
     /// <summary>Finds a setting by name, ignoring case, punctuation and the prefix <c>zookeeper.</c>.</summary>
     /// <returns>The setting, or <see langword="null"/> if there is none with that name.</returns>
     public static Setting? Find(string name)
     {
         string letters = SettingValues.Normalize(TypedSettings.StoredNameOf(name));
         string plain = SettingValues.Normalize(ZooKeeperSettings.WithoutPrefix(name));
-        return letters.Length == 0 ? null : All.FirstOrDefault(s => Is(s, letters)) ?? All.FirstOrDefault(s => Is(s, plain));
+        return letters.Length == 0 ? null : s_byLetters[letters].FirstOrDefault() ?? s_byLetters[plain].FirstOrDefault();
     }
 
     /// <summary>Finds the known name that is most similar to a misspelled one.</summary>
@@ -444,16 +451,16 @@ public static class Settings
     /// <returns>The closest name, or <see langword="null"/> if none is close enough.</returns>
     public static string? Nearest(string name, IEnumerable<string> known)
     {
+        int limit = Math.Max(1, name.Length / 3);
+        string typed = name.ToUpperInvariant();
         var (nearest, distance) = known
-            .Select(k => (k, Distance(k.ToUpperInvariant(), name.ToUpperInvariant())))
+            .Where(k => Math.Abs(k.Length - name.Length) <= limit) // the distance is at least the difference
+            .Select(k => (k, Distance(k.ToUpperInvariant(), typed)))
             .OrderBy(p => p.Item2)
             .ThenBy(p => p.k, StringComparer.Ordinal)
             .FirstOrDefault();
-        return nearest is not null && distance <= Math.Max(1, name.Length / 3) ? nearest : null;
+        return distance <= limit ? nearest : null;
     }
-
-    private static bool Is(Setting setting, string letters) =>
-        SettingValues.Normalize(setting.Name) == letters || SettingValues.Normalize(setting.Alias) == letters;
 
     internal static Setting Text(
         string name,

@@ -30,7 +30,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     /// <param name="isOurs">Whether an unknown name is an error. In the environment, to which others add variables, it is not.</param>
     public void Apply(IEnumerable<GivenSetting> layer, bool isOurs = true)
     {
-        int before = _applied.Count;
+        var inLayer = new Dictionary<string, GivenSetting>();
         foreach (var given in Join("labels", Join("members", GroupKeys.Join(layer))))
         {
             if (Settings.Find(given.Name) is not { } setting)
@@ -41,12 +41,13 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
                 AddNotice(Severity.Warning, $"{given.DisplayName} is empty ({given.Source}): keeping the value {setting.Show(options)}");
             else
             {
-                ThrowIfConflicting(setting, _applied.Skip(before).FirstOrDefault(t => t.Setting == setting).Given, given);
+                ThrowIfConflicting(setting, inLayer.GetValueOrDefault(setting.Name), given);
                 if (SettingValues.Unquote(given.Value).Length == 0)
                     WarnOfEmpty(setting, given);
                 if (setting.Put(options, given.Value) is { } wrong)
                     throw new QuorateConfigurationException($"{given.DisplayName}: '{given.Value}' ({given.Source}) {wrong}");
                 _applied.Add((setting, given));
+                inLayer.TryAdd(setting.Name, given);
             }
         }
     }

@@ -85,7 +85,7 @@ internal static partial class JaasFile
             );
     }
 
-    /// <summary>Matches <c>${name}</c>, and <c>${{text}}</c>, which Java leaves unchanged.</summary>
-    [GeneratedRegex(@"\$\{(?:\{.*?(?:\}\}|\z)|(?<name>[^}]*)\})", RegexOptions.Singleline)]
+    /// <summary>Matches <c>${name}</c>, and <c>${{text}}</c> or an unclosed rest, which Java leaves unchanged.</summary>
+    [GeneratedRegex(@"\$\{(?:\{.*?(?:\}\}|\z)|(?<name>[^}]*)\}|[^}]*\z)", RegexOptions.Singleline)]
     private static partial Regex Placeholder();
 }

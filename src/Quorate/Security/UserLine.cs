@@ -47,12 +47,12 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
                 + $"can have the secret '{NoSecret}'";
         else if (Secret != NoSecret && Name == IUsers.Anyone)
             yield return $"user '{Name}' applies to clients without a login only if its secret is '{NoSecret}': change the secret";
-        foreach (var (prefix, right) in Permissions)
-        {
-            if (prefix != "*" && prefix.AsSpan().ContainsAny("*\"';"))
-                yield return $"user {Name}: {NameOf(right)}={prefix} matches only names that begin with exactly these characters. "
-                    + "Write prefixes without wildcards or quotes, and separate them with commas";
-        }
+        var literal = Permissions
+            .Where(static g => g.Prefix != "*" && g.Prefix.AsSpan().ContainsAny("*\"';"))
+            .Select(static g => $"{NameOf(g.Right)}={g.Prefix}");
+        if (string.Join(' ', literal) is [_, ..] listed)
+            yield return $"user {Name}: {listed} matches only names that begin with exactly these characters. "
+                + "Write prefixes without wildcards or quotes, and separate them with commas";
     }
 
     /// <summary>Hashes a password with a new salt, as pbkdf2-sha256:ROUNDS:SALT:HASH.</summary>

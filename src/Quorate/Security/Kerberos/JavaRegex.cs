@@ -3,28 +3,21 @@ using System.Text.RegularExpressions;
 namespace Quorate.Hosting;
 
 /// <summary>
-/// A regular expression in Java's syntax. Constructs that .NET would read differently are translated or refused. Matching takes linear
-/// time, or has a timeout if the expression needs backtracking.
+/// A regular expression in Java's syntax. Constructs that .NET would read differently are translated or refused. A match that takes too
+/// long is repeated in linear time, unless the expression needs backtracking. One thread at a time can use it.
 /// </summary>
 internal sealed partial class JavaRegex
 {
-    private readonly Regex _regex;
+    private Regex _regex;
 
     /// <exception cref="ArgumentException">The expression is invalid or not supported.</exception>
     public JavaRegex(string pattern, bool matchesWhole)
     {
         pattern = matchesWhole ? $@"\A(?:{Translate(pattern)})\z" : Translate(pattern);
-        try
-        {
-            _regex = new Regex(pattern, RegexOptions.CultureInvariant | RegexOptions.NonBacktracking);
-        }
-        catch (NotSupportedException)
-        {
-            _regex = new Regex(pattern, RegexOptions.CultureInvariant, TimeSpan.FromMilliseconds(250));
-        }
+        _regex = new Regex(pattern, RegexOptions.CultureInvariant, TimeSpan.FromMilliseconds(250));
     }
 
-    public bool IsMatch(string text) => _regex.IsMatch(text);
+    public bool IsMatch(string text) => Run(regex => regex.IsMatch(text));
 
     /// <summary>Returns the function that replaces the first match, or all matches.</summary>
     public Func<string, string> Substitution(string replacement, bool replacesAll)
@@ -38,7 +31,35 @@ internal sealed partial class JavaRegex
                     ['$', var digit] when digit - '0' <= groups && groups <= 9 => $"${{{digit}}}",
                     _ => throw new ArgumentException($"'{token.Value}' in the replacement must refer to one of at most nine groups"),
                 });
-        return text => _regex.Replace(text, translated, replacesAll ? -1 : 1);
+        return text => Run(regex => regex.Replace(text, translated, replacesAll ? -1 : 1));
+    }
+
+    /// <summary>Builds the automaton for linear time only after a timeout, because it needs about 250 KB.</summary>
+    private T Run<T>(Func<Regex, T> match)
+    {
+        try
+        {
+            return match(_regex);
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            if (CreateLinear() is not { } linear)
+                throw;
+            return match(_regex = linear);
+        }
+    }
+
+    /// <summary>Returns null if the expression needs backtracking.</summary>
+    private Regex? CreateLinear()
+    {
+        try
+        {
+            return new Regex(_regex.ToString(), RegexOptions.CultureInvariant | RegexOptions.NonBacktracking);
+        }
+        catch (NotSupportedException)
+        {
+            return null;
+        }
     }
 
     private static string Translate(string pattern)

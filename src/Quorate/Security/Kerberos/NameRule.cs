@@ -33,15 +33,19 @@ internal sealed partial class NameRule
     public static List<NameRule> ParseAll(string text)
     {
         var rules = new List<NameRule>();
-        for (text = text.Trim(); text.Length > 0; text = text[rules[^1].Text.Length..].TrimStart())
+        for (var rest = text.AsSpan().TrimStart(); !rest.IsEmpty; rest = rest[rules[^1].Text.Length..].TrimStart())
         {
             try
             {
-                rules.Add(Syntax().Match(text) is { Success: true } rule ? new NameRule(rule) : throw new FormatException(Advice(text)));
+                var rule = Syntax().Match(text, text.Length - rest.Length, rest.Length);
+                rules.Add(rule.Success ? new NameRule(rule) : throw new FormatException(Advice(rest)));
             }
             catch (Exception error) when (error is FormatException or ArgumentException)
             {
-                throw new FormatException($"kerberosNameRules (security.auth_to_local) is invalid at '{text}': {error.Message}", error);
+                throw new FormatException(
+                    $"kerberosNameRules (security.auth_to_local) is invalid at '{rest.TrimEnd()}': {error.Message}",
+                    error
+                );
             }
         }
         return rules;
@@ -69,7 +73,7 @@ internal sealed partial class NameRule
     private static int IndexOf(Match parameter) =>
         int.TryParse(parameter.ValueSpan[1..], CultureInfo.InvariantCulture, out int index) ? index : int.MaxValue;
 
-    private static string Advice(string rest) =>
+    private static string Advice(ReadOnlySpan<char> rest) =>
         rest.TrimStart('/') is ['L' or 'U', ..]
             ? "the flags /L and /U belong to Hadoop and Kafka, and ZooKeeper rejects them too; remove the flag"
             : "write DEFAULT or RULE:[COUNT:FORMAT](FILTER)s/FROM/TO/, without parentheses inside FILTER, and separate rules with spaces";
