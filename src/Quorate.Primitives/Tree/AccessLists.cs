@@ -31,6 +31,9 @@ internal sealed class AccessLists
     /// <summary>One more than the highest number in use.</summary>
     public int Limit => _limit;
 
+    /// <summary>Lists the numbers that are in use, in ascending order.</summary>
+    public int[] Numbers() => _lists.Numbers();
+
     public bool IsLive(int list) => _lists.Contains(list);
 
     public byte[] BytesOf(int list) => _lists[list].Bytes!;

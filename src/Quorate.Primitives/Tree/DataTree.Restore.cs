@@ -3,9 +3,9 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// Restores a snapshot. Rows arrive in any order with their own numbers. Sibling links, hashes, index, owners and digest are rebuilt at the
-/// end, and the digest must equal the one in the first slice. Those loops are optimized at their first call, because a restart is over before
-/// tiered compilation reaches them.
+/// Restores a snapshot. Rows arrive in any order, and get consecutive numbers, so that gaps need no memory. Parents, sibling links, hashes,
+/// index, owners and digest are rebuilt at the end, and the digest must equal the one in the first slice. Those loops are optimized at
+/// their first call, because a restart is over before tiered compilation reaches them.
 /// </summary>
 internal sealed partial class DataTree
 {
@@ -14,6 +14,9 @@ internal sealed partial class DataTree
     private ulong _restoreDigest;
     private int _restoreNodes;
     private int _restoreLimit;
+
+    /// <summary>The rows of the parents by their numbers in the snapshot, or 0 while a row is not known.</summary>
+    private Dictionary<int, int> _restoredParents = [];
 
     /// <summary>Gets a value that indicates whether a snapshot is being installed. The tree cannot be read meanwhile.</summary>
     public bool IsRestoring { get; private set; }
@@ -36,6 +39,7 @@ internal sealed partial class DataTree
         _index.Clear();
         _access.Clear();
         _owned.Clear();
+        _restoredParents = [];
         _freeRow = _freeSide = _nodes = _sideCount = _indexed = 0;
         _ephemerals = _pathAndDataBytes = _nameAndDataBytes = 0;
         _digest = 0;
@@ -74,9 +78,9 @@ internal sealed partial class DataTree
     private IEnumerable<bool> FinishRows()
     {
         _restoreBad |= !_restoreBegun || _nodes != _restoreNodes || !IsInUse(Root) || _rows[Root].Parent != 0;
-        for (int end = _rows.Limit; end > Root && !_restoreBad; end -= RestoredPerSlice)
+        for (int first = Root; first < _rows.Limit && !_restoreBad; first += RestoredPerSlice)
         {
-            FreeUnused(Math.Max(Root, end - RestoredPerSlice), end);
+            FindParents(first, Math.Min(_rows.Limit, first + RestoredPerSlice));
             yield return true;
         }
         for (int first = Root + 1; first < _rows.Limit && !_restoreBad; first += RestoredPerSlice)
@@ -84,6 +88,7 @@ internal sealed partial class DataTree
             _restoreBad = !Link(first, Math.Min(_rows.Limit, first + RestoredPerSlice));
             yield return true;
         }
+        _restoredParents = [];
         var walk = (Node: Root, PathLength: 0, Reached: 0);
         while (walk.Node != 0 && !_restoreBad)
         {
@@ -95,22 +100,27 @@ internal sealed partial class DataTree
         _index.Reserve(_nodes);
         for (int first = Root; first < _rows.Limit; first += RestoredPerSlice)
         {
-            _index.AddRange(first, Math.Min(_rows.Limit, first + RestoredPerSlice), this);
-            Meter.Spend(Work.Lookup * RestoredPerSlice);
+            int end = Math.Min(_rows.Limit, first + RestoredPerSlice);
+            _index.AddRange(first, end, this);
+            Meter.Spend(Work.Lookup * (end - first));
             yield return true;
         }
         _access.EndRestore();
         _restoreBad = _digest != _restoreDigest;
     }
 
-    /// <summary>Frees rows in descending order, so that low numbers are reused first. A chunk without rows is not allocated.</summary>
+    /// <summary>Records the rows that are parents. Until then, a row has its number from the snapshot in <c>Next</c>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private void FreeUnused(int first, int end)
+    private void FindParents(int first, int end)
     {
         Meter.Spend(Work.Visit * (end - first));
-        for (int node = end - 1; node >= first; node--)
-            if (_rows.IsCovered(node) && IsFree(node))
-                FreeRow(node);
+        for (int node = first; node < end; node++)
+        {
+            ref var row = ref _rows[node];
+            if (_restoredParents.ContainsKey(row.Next))
+                _restoredParents[row.Next] = node;
+            row.Next = 0;
+        }
     }
 
     /// <summary>Makes rows the children of their parents. Returns false if one has none.</summary>
@@ -120,11 +130,10 @@ internal sealed partial class DataTree
         Meter.Spend(Work.Lookup * (end - first));
         for (int node = first; node < end; node++)
         {
-            if (!IsInUse(node))
-                continue;
-            if (!IsInUse(_rows[node].Parent))
+            int parent = _rows[node].Parent = _restoredParents[_rows[node].Parent];
+            if (parent == 0)
                 return false;
-            LinkChild(_rows[node].Parent, node);
+            LinkChild(parent, node);
         }
         return true;
     }
@@ -163,6 +172,7 @@ internal sealed partial class DataTree
     {
         if (r.UInt32() != SnapshotMark)
             return false;
+        _rows.Cover(Root);
         _restoreDigest = r.UInt64();
         _restoreNodes = r.Int32();
         _restoreLimit = r.Int32();
@@ -179,7 +189,7 @@ internal sealed partial class DataTree
 
     private bool RestoreRow(ref ByteReader r)
     {
-        int node = r.Int32();
+        int number = r.Int32();
         int parent = r.Int32();
         long czxid = r.Int64();
         long ctime = r.Int64();
@@ -187,17 +197,18 @@ internal sealed partial class DataTree
         var name = r.Sized();
         var data = ReadRowData(ref r, out int dataLength);
         bool hasSide = r.Bool();
-        if (!r.Ok || node <= 0 || node >= _restoreLimit || parent < 0 || parent >= _restoreLimit || !_access.IsLive(access))
+        if (!r.Ok || number <= 0 || number >= _restoreLimit || parent < 0 || parent >= _restoreLimit || !_access.IsLive(access))
             return false;
-        bool known = _rows.IsCovered(node) && !IsFree(node);
-        if (known)
+        int node = number == Root ? Root : _rows.Extend();
+        if (!IsFree(node))
             return false;
-        _rows.Cover(node);
+        _restoredParents.TryAdd(parent, 0);
         _rows[node] = new NodeRow
         {
             Czxid = czxid,
             Ctime = ctime,
             Parent = parent,
+            Next = number,
             Access = access,
             Name = _slabs.Store(name),
             NameLength = name.Length,

@@ -67,8 +67,6 @@ internal sealed partial class DataTree
     /// <returns>The number of its children.</returns>
     private int MoveRow(int from)
     {
-        if (_freeRow == 0)
-            FreeMissingChunk();
         int to = TakeRow();
         int children = 0;
         _index.Remove(from);
@@ -91,18 +89,6 @@ internal sealed partial class DataTree
         if (_quotas.Any)
             _quotas.Renumber(ScratchPath(to), from, to);
         return children;
-    }
-
-    /// <summary>A restore allocates no chunk that has no node, so those rows are in no free list.</summary>
-    private void FreeMissingChunk()
-    {
-        const int Slots = StructPool<NodeRow>.ChunkSlots;
-        int first = Slots;
-        while (_rows.IsCovered(first))
-            first += Slots;
-        _rows.Cover(first);
-        for (int node = first + Slots - 1; node >= first; node--)
-            FreeRow(node);
     }
 
     private void RemoveLastSide()

@@ -29,18 +29,12 @@ internal sealed partial class DataTree : IEncodedRows
         firstSlice.UInt64(_digest);
         firstSlice.Int32(_nodes);
         firstSlice.Int32(_rows.Limit);
-        int at = firstSlice.Length;
-        int lists = 0;
-        firstSlice.Int32(0);
-        for (int i = 1; i < _access.Limit; i++)
+        firstSlice.Int32(_access.Count);
+        foreach (int list in _access.Numbers())
         {
-            if (!_access.IsLive(i))
-                continue;
-            firstSlice.Int32(i);
-            firstSlice.Sized(_access.BytesOf(i));
-            lists++;
+            firstSlice.Int32(list);
+            firstSlice.Sized(_access.BytesOf(list));
         }
-        firstSlice.PatchInt32(at, lists);
         return new FrozenRows(this, _rows.Limit, _frozen);
     }
 

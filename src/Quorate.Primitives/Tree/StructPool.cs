@@ -8,8 +8,6 @@ namespace Quorate.Primitives.Tree;
 internal sealed class StructPool<T>
     where T : unmanaged
 {
-    public const int ChunkSlots = 1 << ChunkBits;
-
     private const int ChunkBits = 10;
     private const int ChunkMask = (1 << ChunkBits) - 1;
     private T[]?[] _chunks = new T[4][];
