@@ -8,6 +8,9 @@ internal interface IPollable
 
     /// <summary>Processes the turn's input. Returns the latest monotonic time, in microseconds, for the next poll.</summary>
     long Poll(Instant now);
+
+    /// <summary>Gets the units that the last turn has spent from its <see cref="TurnMeter"/>, or 0 if there is no meter.</summary>
+    long MeteredWork => 0;
 }
 
 /// <summary>
@@ -147,7 +150,7 @@ internal sealed class EventLoop : IDisposable
             Turns++;
             long end = BootClock.Micros();
             Watch.Latencies.Measure(end);
-            if (Watch.End(now.Micros, end) && !IsStarting)
+            if (Watch.End(now.Micros, end, _pollable.MeteredWork) && !IsStarting)
                 LogSlowTurn(now.Micros, end);
         }
     }

@@ -6,8 +6,8 @@ namespace Quorate.Transport.Sockets;
 
 /// <summary>
 /// Measures the phases of each turn and the thread's processor time, in order to explain slow turns. It reads the clock per phase, never
-/// per request. Processor time is sampled at most every <see cref="SampleMicros"/>, so that much of a slow turn's report may belong to
-/// earlier turns.
+/// per request. Processor time takes a system call, so it is sampled at most every <see cref="SampleMicros"/>, and only turns of at
+/// least that duration have a known cost.
 /// </summary>
 internal sealed class TurnWatch : ITurnWatch
 {
@@ -37,7 +37,9 @@ internal sealed class TurnWatch : ITurnWatch
     private TurnPart _part;
     private long _since;
     private long _sampledAt;
-    private long _ranAt;
+    private long _tookSinceSample;
+    private long _waited;
+    private TurnCost _last;
     private long _longest;
     private long _longestBefore;
     private long _longestSince;
@@ -48,6 +50,11 @@ internal sealed class TurnWatch : ITurnWatch
 
     /// <summary>The longest turn of the last 30 to 60 seconds.</summary>
     public long LongestMicros => Math.Max(_longest, _longestBefore);
+
+    /// <summary>Gets the thread's processor time at the last sample, or -1 if the system does not report it.</summary>
+    public long CpuMicros { get; private set; }
+
+    public BusiestTurns Busiest { get; } = new();
 
     public TurnLatencies Latencies { get; } = new();
 
@@ -71,17 +78,19 @@ internal sealed class TurnWatch : ITurnWatch
         Array.Clear(_ticks);
         _since = Stopwatch.GetTimestamp();
         _part = TurnPart.Other;
-        if (now - _sampledAt < SampleMicros)
-            return;
-        _sampledAt = now;
-        _ranAt = BootClock.ThreadMicros();
-        _pausedAt = GC.GetTotalPauseDuration();
+        if (now - _sampledAt >= SampleMicros)
+            Sample(now);
     }
 
     /// <summary>Ends a turn, and returns whether it was slow.</summary>
-    public bool End(long began, long now)
+    /// <param name="work">The units that the turn has spent from its meter.</param>
+    public bool End(long began, long now, long work)
     {
         long took = now - began;
+        if (took < SampleMicros)
+            _tookSinceSample += took;
+        else
+            Measure(took, now, work);
         if (now - _longestSince > LongestOfMicros)
         {
             _longestBefore = _longest;
@@ -95,13 +104,41 @@ internal sealed class TurnWatch : ITurnWatch
         return true;
     }
 
+    private void Sample(long now)
+    {
+        _sampledAt = now;
+        _tookSinceSample = 0;
+        CpuMicros = BootClock.ThreadMicros();
+        _pausedAt = GC.GetTotalPauseDuration();
+    }
+
+    /// <summary>Records the cost of a long turn. Its sample replaces the one that the next turn would take.</summary>
+    private void Measure(long took, long now, long work)
+    {
+        Enter(TurnPart.Other);
+        var (sampledAt, ranBefore, pausedBefore, earlierTurns) = (_sampledAt, CpuMicros, _pausedAt, _tookSinceSample);
+        Sample(now);
+        long ran = CpuMicros - ranBefore;
+        long paused = (long)(_pausedAt - pausedBefore).TotalMicroseconds;
+        _waited = CpuMicros < 0 ? 0 : now - sampledAt - ran - paused;
+        _last = new(now, Math.Clamp(ran - earlierTurns, 0, took), work, paused, LongestPart());
+        Busiest.Add(_last);
+    }
+
+    private TurnPart LongestPart()
+    {
+        int longest = 0;
+        for (int part = 1; part < _ticks.Length; part++)
+            if (_ticks[part] > _ticks[longest])
+                longest = part;
+        return (TurnPart)longest;
+    }
+
     /// <summary>Describes a slow turn for an operator. It names a cause only if one was measured.</summary>
     public string Describe(long began, long now)
     {
-        Enter(TurnPart.Other);
         long took = now - began;
-        long ran = BootClock.ThreadMicros() - _ranAt;
-        long paused = (long)(GC.GetTotalPauseDuration() - _pausedAt).TotalMicroseconds;
+        long paused = _last.PauseMicros;
         var text = new StringBuilder().Append(CultureInfo.InvariantCulture, $"this member's event loop stalled for {took / 1000} ms");
         string between = ": ";
         foreach (int part in Enumerable.Range(0, _ticks.Length).OrderByDescending(i => _ticks[i]).Take(3))
@@ -112,15 +149,14 @@ internal sealed class TurnWatch : ITurnWatch
             text.Append(between).Append(CultureInfo.InvariantCulture, $"{s_names[part]} {micros / 1000} ms");
             between = ", ";
         }
-        long waited = ran < 0 ? 0 : now - _sampledAt - ran - paused;
         long journal = (long)(_ticks[(int)TurnPart.Journal] / s_ticksPerMicro);
         if (paused >= 1000)
             text.Append(CultureInfo.InvariantCulture, $"; garbage collection paused it for {paused / 1000} ms");
-        if (waited < took / 2)
+        if (_waited < took / 2)
             return text.ToString();
         if (journal >= took / 2)
             return text.Append("; its disk is slow").ToString();
-        text.Append(CultureInfo.InvariantCulture, $"; it waited {Math.Min(waited, took) / 1000} ms for a processor: ");
+        text.Append(CultureInfo.InvariantCulture, $"; it waited {Math.Min(_waited, took) / 1000} ms for a processor: ");
         return text.Append("the machine is overloaded, or this process was paused").ToString();
     }
 }

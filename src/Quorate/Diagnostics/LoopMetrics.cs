@@ -1,3 +1,5 @@
+using Quorate.Transport.Sockets;
+
 namespace Quorate.Hosting;
 
 /// <summary>An immutable snapshot of metrics for any thread. The event loop publishes up to ten per second.</summary>
@@ -23,6 +25,12 @@ internal record LoopMetrics
 
     /// <summary>The longest turn of the last 30 to 60 seconds.</summary>
     public long LongestTurnMicros { get; init; }
+
+    /// <summary>The processor time of the event loop's thread, or -1 if the system does not report it.</summary>
+    public long CpuMicros { get; init; }
+
+    /// <summary>The recent turns that used more processor time than all later ones.</summary>
+    public TurnCost[] BusiestTurns { get; init; } = [];
 
     /// <summary>The total bytes allocated by the event loop's thread. Differences give the cost per request.</summary>
     public long AllocatedBytes { get; init; }

@@ -123,6 +123,7 @@ public sealed class QuorateMetrics : IDisposable
         new("quorate.strand.allocated", "By", "bytes allocated by the event loop since startup", true, f => f.AllocatedBytes),
         new("quorate.loop.slow_turns", "{turn}", "event loop turns longer than 50 ms; the log has details", true, f => f.SlowTurns),
         new("quorate.loop.longest_turn", "s", "the longest event loop turn in the last minute", false, f => f.LongestTurnMicros / 1e6),
+        new("quorate.loop.cpu", "s", "processor time of the event loop, on Linux", true, f => Math.Max(f.CpuMicros, 0) / 1e6),
         new("quorate.record.written", "By", "bytes written by the flight recorder", true, f => f.RecordedBytes),
         new("quorate.record.gaps", "{gap}", "recording segments that ended early because the disk was too slow", true, f => f.RecordGaps),
         new("quorate.record.opening", "us", "how long the flight recorder's last checkpoint blocked the event loop", false, f =>
@@ -163,6 +164,7 @@ public sealed class QuorateMetrics : IDisposable
         LockMetrics.Family.AddTo(_meter, tag, () => member.Metrics.Locks);
         GroupUsage.Family.AddTo(_meter, tag, () => member.Metrics.Groups);
         MemberLag.Family.AddTo(_meter, tag, () => member.Metrics.Lags);
+        BusiestTurnMetrics.Family.AddTo(_meter, tag, () => BusiestTurnMetrics.Within(member.Metrics, BusiestTurnMetrics.DefaultWindow));
         DiskUsage.Family.AddTo(_meter, tag, () => [member.DiskUsage]);
         CertificateExpiry.Family.AddTo(_meter, tag, () => runner.Certificates);
         foreach (var latency in LatencyMetric.All)
@@ -219,7 +221,10 @@ public sealed class QuorateMetrics : IDisposable
     /// Returns the member's metrics in the Prometheus text format. In the metric names, dots become underscores, counters end in
     /// <c>_total</c>, and sizes end in <c>_bytes</c>.
     /// </summary>
-    public static string Prometheus(QuorateMember member)
+    public static string Prometheus(QuorateMember member) => Prometheus(member, BusiestTurnMetrics.DefaultWindow);
+
+    /// <summary>Returns the metrics with the busiest turn of the specified window.</summary>
+    internal static string Prometheus(QuorateMember member, TimeSpan turnWindow)
     {
         var text = new StringBuilder(4096);
         var metrics = member.Metrics;
@@ -234,6 +239,7 @@ public sealed class QuorateMetrics : IDisposable
         LockMetrics.Family.AddTo(text, id, metrics.Locks);
         GroupUsage.Family.AddTo(text, id, metrics.Groups);
         MemberLag.Family.AddTo(text, id, metrics.Lags);
+        BusiestTurnMetrics.Family.AddTo(text, id, BusiestTurnMetrics.Within(metrics, turnWindow));
         DiskUsage.Family.AddTo(text, id, [member.DiskUsage]);
         CertificateExpiry.Family.AddTo(text, id, runner.Certificates);
         foreach (var latency in LatencyMetric.All)

@@ -20,6 +20,8 @@ internal sealed class InstanceTurn(Instance instance, Func<MemberTurn> startMemb
     /// <summary>Gets the time of the candidate's last turn. Thread-safe.</summary>
     public long PolledAt => Volatile.Read(ref _polledAt);
 
+    public long MeteredWork => _member?.MeteredWork ?? 0;
+
     /// <summary>Raised on the event loop while the instance is a standby.</summary>
     public Action? StoodBy { get; init; }
 

@@ -26,6 +26,8 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
 
     public Member Member => member;
 
+    public long MeteredWork => member.Meter.Spent;
+
     public EventLoop? EventLoop
     {
         get;
@@ -153,6 +155,8 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
                 Serving = serving,
                 SlowTurns = watch.SlowTurns,
                 LongestTurnMicros = watch.LongestMicros,
+                CpuMicros = watch.CpuMicros,
+                BusiestTurns = watch.Busiest.Copy(),
                 AllocatedBytes = GC.GetAllocatedBytesForCurrentThread(),
                 CaughtUp = caughtUp,
                 Level = LevelAt(now, hasChanged, collected),

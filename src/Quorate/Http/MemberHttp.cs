@@ -41,15 +41,15 @@ internal static class MemberHttp
 
     public static QuorateOptions OptionsOf(IServed member) => MemberRunner.Of(member).Options;
 
-    private static Func<string> MetricsOf(IServed member) =>
+    private static Func<TimeSpan, string> MetricsOf(IServed member) =>
         member switch
         {
-            RegisterGroup g => () => GroupMetrics.Prometheus(g),
-            RingGroup r => () => GroupMetrics.Prometheus(r),
-            _ => () => QuorateMetrics.Prometheus((QuorateMember)member),
+            RegisterGroup g => _ => GroupMetrics.Prometheus(g),
+            RingGroup r => _ => GroupMetrics.Prometheus(r),
+            _ => turnWindow => QuorateMetrics.Prometheus((QuorateMember)member, turnWindow),
         };
 
-    private static HttpRoute[] Common(IServed member, Func<string> metrics)
+    private static HttpRoute[] Common(IServed member, Func<TimeSpan, string> metrics)
     {
         var overview = new Overview.OverviewApi(member);
         RequestDelegate ready = context =>
@@ -59,10 +59,19 @@ internal static class MemberHttp
             new("/health", ready),
             new("/health/live", context => Probe(context, member.IsLive, "live", "the event loop is stalled or stopped")),
             new("/health/ready", ready),
-            new("/metrics", context => Reply.TextAsync(context, 200, metrics(), PrometheusText)),
+            new("/metrics", context => MetricsAsync(context, metrics)),
             new("/api/status", overview.StatusAsync),
             new("/api/overview", overview.OverviewAsync),
         ];
+    }
+
+    private static Task MetricsAsync(HttpContext context, Func<TimeSpan, string> metrics)
+    {
+        string? text = context.Request.Query["turnWindow"];
+        var longest = BusiestTurnMetrics.MaxWindow;
+        return (text is null ? BusiestTurnMetrics.DefaultWindow : QueryDurations.Parse(text)) is { } window && window <= longest
+            ? Reply.TextAsync(context, 200, metrics(window), PrometheusText)
+            : Reply.TextAsync(context, 400, $"turnWindow must be a duration from 1ms to {longest.TotalMinutes}min, such as 15s\n");
     }
 
     private static Task Probe(HttpContext context, bool holds, string yes, string no) =>
