@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Report;
 
-/// <summary>Chooses where a run writes. Only a complete run without failures changes the published page and the README.</summary>
+/// <summary>Chooses where a run writes. Only a complete run without failures replaces the published page and the README's rows.</summary>
 internal sealed class Destination(string repository, string draft, bool publishes)
 {
     private const string Published = "docs/reference/benchmarks.md";
@@ -49,6 +49,14 @@ internal sealed class Destination(string repository, string draft, bool publishe
         foreach (var table in Page.Headlines.GroupBy(static headline => headline.Peer, static headline => headline.Row))
             readme = RowsBeside(table.Key).Replace(readme, _ => string.Join('\n', table) + "\n");
         File.WriteAllText(Readme, readme);
+        return published;
+    }
+
+    /// <summary>Replaces one section of the published page with that of the finished draft, and returns the page's path.</summary>
+    public string PublishSection(string title)
+    {
+        string published = Path.GetFullPath(Published, repository);
+        File.WriteAllText(published, SectionUpdate.Apply(File.ReadAllText(published), File.ReadAllText(draft), title));
         return published;
     }
 

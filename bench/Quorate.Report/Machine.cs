@@ -14,7 +14,7 @@ internal static class Machine
     /// <summary>Throws if a required program is missing, so that a long run does not fail near its end.</summary>
     public static void CheckPrograms(string[] selected, bool isComplete)
     {
-        string[] withZooKeeper = ["zookeeper", "latency", "fixed-rate", "slow-disk", "failover", "import"];
+        string[] withZooKeeper = ["zookeeper", "latency", "fixed-rate", "slow-disk", "failover", "import", "pauses"];
         if (selected.Intersect(withZooKeeper).Any() && ZooKeeperEnsemble.Missing() is { } missing)
             throw new CommandException("the comparison with ZooKeeper " + missing);
         if (selected.Contains("slow-disk") && !SlowSyncs.ArePossible)

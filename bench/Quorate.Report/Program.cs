@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Quorate.Report;
+using Quorate.Report.Pauses;
 
 if (args is [BarePath.Verb, var journal, .. var ports])
 {
@@ -25,6 +26,9 @@ var program = Flag.Optional<string?>("--command", "PATH", "The built Quorate.Cli
 var baseline = Flag.Optional<string?>("--baseline", "PATH", $"The built Quorate.Cli to compare with; default: release {Builds.Previous}");
 var packages = Flag.Optional<string?>("--packages", "DIR", "The packages for the section embedded; default: pack this checkout");
 var smoke = Flag.Switch("--smoke", "Use tiny sizes, to test the benchmark itself");
+var scenarios = Flag.Optional<string?>("--scenarios", "NAME,...", "Run only these scenarios of pauses: " + string.Join(", ", Scenario.Names));
+var withoutPeers = Flag.Switch("--without-peers", "Omit ZooKeeper and etcd from the section pauses");
+var publish = Flag.Switch("--publish", "With --only pauses: replace that section of the published page");
 var rounds = Flag.WithDefault("--rounds", "N", DefaultRounds, "Rounds of each comparison; a run with fewer than the default is partial");
 var seconds = Flag.Seconds("--seconds", 1.5, "Duration of one measurement in a round");
 var firstPort = Flag.WithDefault("--port", "N", 28900, $"The first of {Run.PortCount} loopback ports for the servers");
@@ -37,6 +41,9 @@ var command = new RootCommand("Measure Quorate and its alternatives, and write t
     baseline,
     packages,
     smoke,
+    scenarios,
+    withoutPeers,
+    publish,
     rounds,
     seconds,
     firstPort,
@@ -53,14 +60,23 @@ command.SetAction(parsed =>
         int port = parsed.GetInRange(firstPort, 1024, 65536 - Run.PortCount),
             count = parsed.GetInRange(rounds, 1, 100);
         double duration = parsed.GetInRange(seconds, 0.01, 600);
-        bool isComplete = parsed.GetValue(only) is null && !isSmoke && count >= DefaultRounds;
+        string[]? chosen = parsed.GetValue(scenarios)?.Split(',');
+        foreach (string name in chosen ?? [])
+            CommandException.ThrowIfNotAllowed(Scenario.Names, "--scenarios", name);
+        bool hasPeers = !parsed.GetValue(withoutPeers),
+            isReduced = isSmoke || chosen is not null || !hasPeers,
+            isComplete = parsed.GetValue(only) is null && !isReduced && count >= DefaultRounds;
+        if (parsed.GetValue(publish) && (isReduced || selected is not [PausesSection.Name] || Machine.Etcd is null))
+            throw new CommandException("--publish needs --only pauses with all scenarios and full sizes, and both ZooKeeper and etcd");
         var destination = await Destination.ChooseAsync(root, parsed.GetValue(output), isComplete, cancelled);
-        Machine.CheckPrograms(selected, isComplete);
+        Machine.CheckPrograms(hasPeers ? selected : [.. selected.Except([PausesSection.Name])], isComplete);
         string measured = await Builds.CurrentAsync(root, parsed.GetValue(program), cancelled);
         var run = new Run
         {
             Repository = root,
             Selected = selected,
+            Scenarios = chosen,
+            HasPeers = hasPeers,
             IsSmoke = isSmoke,
             Page = destination.Page,
             Cancelled = cancelled,
@@ -74,6 +90,8 @@ command.SetAction(parsed =>
                 : null,
         };
         run.Log("wrote " + destination.Finish(await Sections.MeasureAsync(run, cancelled)));
+        if (parsed.GetValue(publish))
+            run.Log("updated " + destination.PublishSection(PausesSection.Title));
         return 0;
     })
 );

@@ -19,6 +19,12 @@ internal sealed class Run
     /// <summary>Gets the folder with the packages to measure, or null to pack the checkout.</summary>
     public required string? Packages { get; init; }
     public required string[] Selected { get; init; }
+
+    /// <summary>Gets the selected scenarios of the section <c>pauses</c>, or null for all.</summary>
+    public required string[]? Scenarios { get; init; }
+
+    /// <summary>Gets whether the section <c>pauses</c> also measures ZooKeeper and etcd.</summary>
+    public required bool HasPeers { get; init; }
     public required bool IsSmoke { get; init; }
     public required int FirstPort { get; init; }
     public required Page Page { get; init; }
@@ -31,7 +37,7 @@ internal sealed class Run
     public required CancellationToken Cancelled { get; set; }
 
     /// <summary>Gets the time after which a section fails, so that it cannot block the remaining sections.</summary>
-    public TimeSpan SectionTimeout => TimeSpan.FromMinutes(15 + (Rounds * Seconds));
+    public TimeSpan SectionTimeout => TimeSpan.FromMinutes(25 + (Rounds * Seconds));
 
     public T Size<T>(T full, T smoke) => IsSmoke ? smoke : full;
 

@@ -1,3 +1,5 @@
+using Quorate.Report.Pauses;
+
 namespace Quorate.Report;
 
 /// <summary>Lists the sections of the page, and measures them in order.</summary>
@@ -24,6 +26,7 @@ internal static class Sections
         (["members"], CommandSections.MembersAsync),
         (["messages"], CommandSections.MessagesAsync),
         (["recorder"], RecorderSection.MeasureAsync),
+        ([PausesSection.Name], PausesSection.MeasureAsync),
     ];
 
     public static string[] Names => [.. s_all.SelectMany(static section => section.Names)];

@@ -10,13 +10,15 @@ internal static class Systems
     private const int Quit = 3; // SIGQUIT makes PostgreSQL stop its children and free its shared memory
     private static readonly int[] s_members = [0, 1, 2];
 
-    /// <summary>Starts three members. The flags are a function of a member's data directory.</summary>
-    public static Task<Cluster> QuorateAsync(Run run, string? command = null, Func<string, string[]>? flags = null) =>
+    /// <summary>Starts three members. The flags are a function of a member's data directory, and a variable is NAME=VALUE.</summary>
+    public static Task<Cluster> QuorateAsync(Run run, string? command = null, Func<string, string[]>? flags = null, string[]? environment = null) =>
         StartAsync(new Cluster(run, "Quorate", 3), async cluster =>
         {
             string members = string.Join(',', s_members.Select(i => $"{i + 1}={cluster.Peer(i)}"));
             foreach (int i in s_members)
                 cluster.Add([
+                    "env",
+                    .. environment ?? [],
                     command ?? run.Command,
                     "serve",
                     "--id",
@@ -87,11 +89,11 @@ internal static class Systems
             await cluster.UntilServingAsync(0);
         });
 
-    public static Task<Cluster> EtcdAsync(Run run) => StartAsync(new Cluster(run, "etcd", 3, ports: 6), async cluster =>
+    public static Task<Cluster> EtcdAsync(Run run, params string[] flags) => StartAsync(new Cluster(run, "etcd", 3, ports: 6), async cluster =>
         {
             string members = string.Join(',', s_members.Select(i => $"e{i}=http://{cluster.Peer(i)}"));
             foreach (int i in s_members)
-                cluster.Add(
+                cluster.Add([
                     Machine.Etcd!,
                     "--name",
                     $"e{i}",
@@ -106,8 +108,9 @@ internal static class Systems
                     "--listen-client-urls",
                     $"http://{cluster.Client(i)}",
                     "--advertise-client-urls",
-                    $"http://{cluster.Client(i)}"
-                );
+                    $"http://{cluster.Client(i)}",
+                    .. flags,
+                ]);
             using var http = new HttpClient();
             foreach (var server in cluster.Servers)
                 await cluster.RetryAsync(() => http.GetStringAsync(new Uri($"http://{server}/health")));

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorate.Report.Pauses;
 
 namespace Quorate.Report;
 
@@ -11,6 +12,7 @@ internal static class Worker
     {
         [nameof(FixedRateSection)] = FixedRateSection.WorkAsync,
         [nameof(IdleClients)] = IdleClients.WorkAsync,
+        [nameof(Probes)] = Probes.WorkAsync,
         [nameof(TransactionSection)] = TransactionSection.WorkAsync,
     };
 

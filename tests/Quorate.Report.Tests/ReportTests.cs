@@ -86,6 +86,40 @@ public sealed class ReportTests : IDisposable
         Assert.Equal(OldPage, Read(Published));
     }
 
+    [Theory]
+    [InlineData("--only=pauses", "--smoke")]
+    [InlineData("--only=pauses", "--without-peers")]
+    [InlineData("--only=pauses", "--scenarios=deep-path")]
+    [InlineData("--only=recorder", "--rounds=3")]
+    public async Task Only_the_whole_section_on_pauses_is_published_alone(string only, string option)
+    {
+        Assert.Matches("code 2: .*--publish needs", await FailureOfAsync("--publish", only, option));
+        Assert.Equal(OldPage, Read(Published));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("## Pauses\n\nold\n\n")]
+    public void Publishing_a_section_keeps_the_others_and_states_its_environment(string old)
+    {
+        const string Before = "# Benchmarks\n\n## Memory\n\nkept\n\n",
+            After = "## Other measurements\n\nkept\n",
+            Table = "| environment | value |\n|---|---:|\n| date | today |\n\n";
+        Assert.Equal(
+            $"{Before}## Pauses\n\nnew\n\nThis section comes from a separate run:\n\n{Table}{After}",
+            SectionUpdate.Apply(Before + old + After, $"# Draft\n\n{Table}## Pauses\n\nnew\n\n## Other measurements\n\nlinks\n", "Pauses")
+        );
+    }
+
+    [Fact, Trait("Tier", "Slow")]
+    public async Task A_scenario_reports_the_turns_of_real_members()
+    {
+        string[] options = ["--smoke", "--only=pauses", "--scenarios=map-watchers", "--without-peers", "--command", TestedCommand.Managed];
+        string page = await RunAsync(options);
+        Assert.Matches(@"\| `map-watchers`: .* \| (below 5|[\d,.]+) \|", page);
+        Assert.Matches(@"\| `map-watchers` \| [\d,.]+ \| [\d,.]+ \|", page);
+    }
+
     [Fact, Trait("Tier", "Slow")]
     public async Task Real_members_are_measured_after_an_earlier_section_failed()
     {
@@ -117,10 +151,13 @@ public sealed class ReportTests : IDisposable
         return destination;
     }
 
-    private async Task<string> FailureOfAsync(params string[] arguments)
+    private async Task<string> FailureOfAsync(params string[] arguments) =>
+        (await Assert.ThrowsAsync<IOException>(() => RunAsync(arguments))).Message;
+
+    private Task<string> RunAsync(string[] arguments)
     {
         string[] command = [Path.Combine(AppContext.BaseDirectory, "Quorate.Report"), "--repository", _root.Path, .. arguments];
-        return (await Assert.ThrowsAsync<IOException>(() => Shell.OutputAsync(command, CancellationToken.None))).Message;
+        return Shell.OutputAsync(command, CancellationToken.None);
     }
 
     private string PathOf(string name) => _root.PathOf(name);
