@@ -26,7 +26,11 @@ var program = Flag.Optional<string?>("--command", "PATH", "The built Quorate.Cli
 var baseline = Flag.Optional<string?>("--baseline", "PATH", $"The built Quorate.Cli to compare with; default: release {Builds.Previous}");
 var packages = Flag.Optional<string?>("--packages", "DIR", "The packages for the section embedded; default: pack this checkout");
 var smoke = Flag.Switch("--smoke", "Use tiny sizes, to test the benchmark itself");
-var scenarios = Flag.Optional<string?>("--scenarios", "NAME,...", "Run only these scenarios of pauses: " + string.Join(", ", Scenario.Names));
+var scenarios = Flag.Optional<string?>(
+    "--scenarios",
+    "NAME,...",
+    "Run only these scenarios of pauses: " + string.Join(", ", Scenario.Names)
+);
 var withoutPeers = Flag.Switch("--without-peers", "Omit ZooKeeper and etcd from the section pauses");
 var publish = Flag.Switch("--publish", "With --only pauses: replace that section of the published page");
 var rounds = Flag.WithDefault("--rounds", "N", DefaultRounds, "Rounds of each comparison; a run with fewer than the default is partial");

@@ -21,7 +21,9 @@ internal sealed record ReplicatedSystem(
         [
             new("Quorate", 30, static run => Systems.QuorateAsync(run), OpenQuorate, ZooKeeperLeaderAsync),
             new("ZooKeeper", 60, StartZooKeeperAsync, static server => new ZooKeeperStore(server), ZooKeeperLeaderAsync),
-            .. Machine.Etcd is null ? [] : new ReplicatedSystem[] { new("etcd", 10, static run => Systems.EtcdAsync(run), OpenEtcd, EtcdLeaderAsync) },
+            .. Machine.Etcd is null
+                ? []
+                : new ReplicatedSystem[] { new("etcd", 10, static run => Systems.EtcdAsync(run), OpenEtcd, EtcdLeaderAsync) },
         ];
 
     private static QuorateStore OpenQuorate(Address server) => new($"{server}", clients: 1);

@@ -11,8 +11,12 @@ internal static class Systems
     private static readonly int[] s_members = [0, 1, 2];
 
     /// <summary>Starts three members. The flags are a function of a member's data directory, and a variable is NAME=VALUE.</summary>
-    public static Task<Cluster> QuorateAsync(Run run, string? command = null, Func<string, string[]>? flags = null, string[]? environment = null) =>
-        StartAsync(new Cluster(run, "Quorate", 3), async cluster =>
+    public static Task<Cluster> QuorateAsync(
+        Run run,
+        string? command = null,
+        Func<string, string[]>? flags = null,
+        string[]? environment = null
+    ) => StartAsync(new Cluster(run, "Quorate", 3), async cluster =>
         {
             string members = string.Join(',', s_members.Select(i => $"{i + 1}={cluster.Peer(i)}"));
             foreach (int i in s_members)
@@ -89,7 +93,8 @@ internal static class Systems
             await cluster.UntilServingAsync(0);
         });
 
-    public static Task<Cluster> EtcdAsync(Run run, params string[] flags) => StartAsync(new Cluster(run, "etcd", 3, ports: 6), async cluster =>
+    public static Task<Cluster> EtcdAsync(Run run, params string[] flags) =>
+        StartAsync(new Cluster(run, "etcd", 3, ports: 6), async cluster =>
         {
             string members = string.Join(',', s_members.Select(i => $"e{i}=http://{cluster.Peer(i)}"));
             foreach (int i in s_members)

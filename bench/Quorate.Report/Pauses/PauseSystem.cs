@@ -7,13 +7,15 @@ internal static class PauseSystem
         ZooKeeperName = "ZooKeeper",
         EtcdName = "etcd";
 
-    public static double WarmUpSeconds(Run run, string system) =>
-        run.Size(system == QuorateName ? 1 : Of(system).WarmUpSeconds, 0.3);
+    public static double WarmUpSeconds(Run run, string system) => run.Size(system == QuorateName ? 1 : Of(system).WarmUpSeconds, 0.3);
 
     public static Task<Cluster> StartAsync(Run run, string system, int? heapMiB) =>
         system switch
         {
-            QuorateName => Systems.QuorateAsync(run, environment: heapMiB is { } size ? [$"DOTNET_GCHeapHardLimit={(long)size << 20:x}"] : []),
+            QuorateName => Systems.QuorateAsync(
+                run,
+                environment: heapMiB is { } size ? [$"DOTNET_GCHeapHardLimit={(long)size << 20:x}"] : []
+            ),
             ZooKeeperName => Systems.ZooKeeperAsync(run),
             _ => Systems.EtcdAsync(run, "--max-txn-ops", "5000"),
         };

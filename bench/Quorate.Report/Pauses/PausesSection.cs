@@ -23,7 +23,11 @@ internal static class PausesSection
 
         foreach (var scenario in scenarios)
             if (scenario.Smaller is { } smaller)
-                page.Growth(scenario, await quorate.RunAsync(smaller, hasProbes: false), await quorate.RunAsync(scenario, hasProbes: false));
+                page.Growth(
+                    scenario,
+                    await quorate.RunAsync(smaller, hasProbes: false),
+                    await quorate.RunAsync(scenario, hasProbes: false)
+                );
         page.Failures();
         if (page.HasQuorateFailed)
             throw new IOException("a scenario did not have its expected outcome on Quorate");

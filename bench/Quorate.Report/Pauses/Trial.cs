@@ -94,7 +94,8 @@ internal sealed class Trial(Cluster cluster, bool hasProbes, CancellationToken c
 
     private async Task ObserveMembersAsync(Func<Task> during)
     {
-        using var observer = cluster.Name == PauseSystem.QuorateName ? new MemberObserver([.. SurvivorIndexes.Select(cluster.Extra)]) : null;
+        using var observer =
+            cluster.Name == PauseSystem.QuorateName ? new MemberObserver([.. SurvivorIndexes.Select(cluster.Extra)]) : null;
         await (observer?.BeginAsync(cancelled) ?? Task.CompletedTask);
         int lostBefore = Clients.CountLost(Survivors);
         try

@@ -26,7 +26,9 @@ internal sealed class ZooKeeperSession(Address server, TimeSpan timeout) : LeanC
     {
         if (earlier is not null)
             (_session, _password, LastZxid) = (earlier._session, earlier._password, earlier.LastZxid);
-        byte[] reply = await ConnectAsync(w => RequestWriter.ConnectFrame(w, LastZxid, (int)timeout.TotalMilliseconds, _session, _password));
+        byte[] reply = await ConnectAsync(w =>
+            RequestWriter.ConnectFrame(w, LastZxid, (int)timeout.TotalMilliseconds, _session, _password)
+        );
         if (BinaryPrimitives.ReadInt32BigEndian(reply.AsSpan(8)) <= 0)
             throw new InvalidDataException($"{Server} reports that a session has expired");
         (_session, _password) = (BinaryPrimitives.ReadInt64BigEndian(reply.AsSpan(12)), reply[24..40]);

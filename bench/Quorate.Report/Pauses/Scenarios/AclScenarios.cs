@@ -34,12 +34,16 @@ internal static class AclScenarios
         });
 
     public static Scenario MultiReadWithIdentities(int entries, int identities, int parts) =>
-        new("multi-read-auth", $"a refused multiRead of {parts:N0} parts, with {identities:N0} identities and {entries:N0} ACL entries", async trial =>
-        {
-            var session = await PrepareAsync(trial, "/ra", Digests(entries, lastUser: identities), identities);
-            var reads = Enumerable.Repeat(ZooKeeperOperation.Get("/ra"), parts);
-            await trial.MeasureAsync(() => session.MultiAsync(reads, OpCode.MultiRead, expected: ErrorCode.NoAuth));
-        });
+        new(
+            "multi-read-auth",
+            $"a refused multiRead of {parts:N0} parts, with {identities:N0} identities and {entries:N0} ACL entries",
+            async trial =>
+            {
+                var session = await PrepareAsync(trial, "/ra", Digests(entries, lastUser: identities), identities);
+                var reads = Enumerable.Repeat(ZooKeeperOperation.Get("/ra"), parts);
+                await trial.MeasureAsync(() => session.MultiAsync(reads, OpCode.MultiRead, expected: ErrorCode.NoAuth));
+            }
+        );
 
     public static Scenario Checks(int entries, int parts) =>
         new("multi-check", $"a multi of {parts:N0} checks, on a znode with {entries:N0} ACL entries", async trial =>
@@ -49,11 +53,15 @@ internal static class AclScenarios
         });
 
     public static Scenario ChecksWithIdentities(int entries, int identities, int parts) =>
-        new("multi-check-auth", $"a multi of {parts:N0} checks, with {identities:N0} identities and {entries:N0} ACL entries", async trial =>
-        {
-            var session = await PrepareAsync(trial, "/ca", Digests(entries, lastUser: identities - 1), identities);
-            await trial.MeasureAsync(() => session.MultiAsync(Enumerable.Repeat(ZooKeeperOperation.Check("/ca"), parts)));
-        });
+        new(
+            "multi-check-auth",
+            $"a multi of {parts:N0} checks, with {identities:N0} identities and {entries:N0} ACL entries",
+            async trial =>
+            {
+                var session = await PrepareAsync(trial, "/ca", Digests(entries, lastUser: identities - 1), identities);
+                await trial.MeasureAsync(() => session.MultiAsync(Enumerable.Repeat(ZooKeeperOperation.Check("/ca"), parts)));
+            }
+        );
 
     /// <summary>Creates a znode, and returns a session that has authenticated as the users numbered below a count.</summary>
     private static async Task<ZooKeeperSession> PrepareAsync(Trial trial, string path, WireAcl[] acl, int identities)
@@ -79,5 +87,6 @@ internal static class AclScenarios
     private static string CredentialsOf(int user) => $"u{user}:password";
 
     [SuppressMessage("Security", "CA5350", Justification = "ZooKeeper's digest scheme specifies SHA-1.")]
-    private static string DigestOf(int user) => $"u{user}:{Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(CredentialsOf(user))))}";
+    private static string DigestOf(int user) =>
+        $"u{user}:{Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(CredentialsOf(user))))}";
 }

@@ -44,7 +44,12 @@ internal static class EtcdScenarios
             using var observer = Connect(trial.Survivors[0]);
             SessionScenarios.CheckNoneExpired(await CountLeasesAsync(observer), leases);
             await trial.UntilAsync(async () => await CountLeasesAsync(observer) == 0);
-            var range = new RangeRequest { Key = FirstKey("leased"), RangeEnd = EndKey("leased"), CountOnly = true };
+            var range = new RangeRequest
+            {
+                Key = FirstKey("leased"),
+                RangeEnd = EndKey("leased"),
+                CountOnly = true,
+            };
             await trial.UntilAsync(async () => (await new KV.KVClient(observer).RangeAsync(range)).Count == 0);
         });
     }
@@ -62,14 +67,27 @@ internal static class EtcdScenarios
     private static async Task<TxnResponse> PutAsync(GrpcChannel channel, IEnumerable<string> keys, long lease)
     {
         var value = ByteString.CopyFrom(new byte[WatchScenarios.ValueBytes]);
-        var puts = keys.Select(key => new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = value, Lease = lease });
-        return await new KV.KVClient(channel).TxnAsync(new() { Success = { puts.Select(static put => new RequestOp { RequestPut = put }) } });
+        var puts = keys.Select(key => new PutRequest
+        {
+            Key = ByteString.CopyFromUtf8(key),
+            Value = value,
+            Lease = lease,
+        });
+        return await new KV.KVClient(channel).TxnAsync(
+            new() { Success = { puts.Select(static put => new RequestOp { RequestPut = put }) } }
+        );
     }
 
     private static async Task<IAsyncStreamReader<WatchResponse>> WatchAsync(GrpcChannel channel, string folder, CancellationToken cancelled)
     {
         var call = new Watch.WatchClient(channel).Watch(cancellationToken: cancelled); // it ends with its channel
-        await call.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = FirstKey(folder), RangeEnd = EndKey(folder) } }, cancelled);
+        await call.RequestStream.WriteAsync(
+            new()
+            {
+                CreateRequest = new() { Key = FirstKey(folder), RangeEnd = EndKey(folder) },
+            },
+            cancelled
+        );
         return await call.ResponseStream.MoveNext(cancelled) && call.ResponseStream.Current.Created
             ? call.ResponseStream
             : throw new InvalidDataException("etcd did not confirm a watch");

@@ -14,7 +14,7 @@ internal sealed class KeyFollows(Trial trial, int follows)
     public static Scenario Resume(int follows) =>
         new(
             "resume-follows",
-            $"a client resumes {follows:N0} key follows after {OtherKeysPerFollow * follows:N0} other keys changed; its member, the leader, is killed",
+            $"a client of a killed leader resumes {follows:N0} key follows, after {OtherKeysPerFollow * follows:N0} other keys changed",
             trial => new KeyFollows(trial, follows).RunAsync()
         )
         {
@@ -67,7 +67,8 @@ internal sealed class KeyFollows(Trial trial, int follows)
         throw new InvalidDataException($"the follow of key {key} has ended early");
     }
 
-    private Task UntilSeenAsync(Range keys, int value) => trial.UntilAsync(async () =>
+    private Task UntilSeenAsync(Range keys, int value) =>
+        trial.UntilAsync(async () =>
         {
             await Task.WhenAll(_following.Where(static follow => follow.IsFaulted));
             return !_seen.AsSpan(keys).ContainsAnyExcept(value);

@@ -5,7 +5,8 @@ internal static class SessionScenarios
 {
     private static readonly TimeSpan s_sessionTimeout = TimeSpan.FromSeconds(6);
 
-    public static Scenario Close(int ephemerals) => new("close-session", $"a session with {ephemerals:N0} ephemeral znodes closes", async trial =>
+    public static Scenario Close(int ephemerals) =>
+        new("close-session", $"a session with {ephemerals:N0} ephemeral znodes closes", async trial =>
         {
             var session = await trial.Clients.ZooKeeperAsync(await trial.FollowerAsync());
             await session.CallAsync(ZooKeeperOperation.Create("/closed"));
@@ -26,17 +27,15 @@ internal static class SessionScenarios
         );
 
     public static Scenario ExpireLocks(int clients, int locks) =>
-        new(
-            "expire-locks",
-            $"{clients:N0} clients with {locks:N0} locks each fail with the leader, and expire together",
-            trial => ExpireLocksAsync(trial, clients, locks)
+        new("expire-locks", $"{clients:N0} clients with {locks:N0} locks each fail with the leader, and expire together", trial =>
+            ExpireLocksAsync(trial, clients, locks)
         )
         {
             Peer = PauseSystem.EtcdName,
             OnEtcd = trial => EtcdScenarios.ExpireLeasesAsync(trial, clients, locks),
         };
 
-    /// <summary>Throws unless everything still exists when the unrelated clients have started, who would otherwise miss the expiry.</summary>
+    /// <summary>Throws if the expiry began before the unrelated clients started, because they would then have missed a pause.</summary>
     public static void CheckNoneExpired(long found, long created)
     {
         if (found != created)
@@ -50,7 +49,9 @@ internal static class SessionScenarios
         var sessions = await trial.PrepareAsync(count, async owner =>
         {
             var session = await trial.Clients.ZooKeeperAsync(leader, s_sessionTimeout);
-            await session.MultiAsync(Enumerable.Range(0, ephemerals).Select(i => ZooKeeperOperation.CreateEphemeral($"/expired/{owner}-{i}")));
+            await session.MultiAsync(
+                Enumerable.Range(0, ephemerals).Select(i => ZooKeeperOperation.CreateEphemeral($"/expired/{owner}-{i}"))
+            );
             return session;
         });
         await trial.MeasureExpiryAsync(sessions, async () =>
@@ -78,7 +79,9 @@ internal static class SessionScenarios
             var holders = await Task.WhenAll(Enumerable.Range(0, count).Select(FirstHolderAsync));
             CheckNoneExpired(holders.Count(static holder => holder is not null), count);
             await trial.UntilAsync(async () => await FirstHolderAsync(0) is null);
-            await trial.UntilAsync(async () => !await observer.ListPrimitivesAsync("", QuoratePrimitiveKind.Lock, trial.Cancelled).AnyAsync(trial.Cancelled));
+            await trial.UntilAsync(async () =>
+                !await observer.ListPrimitivesAsync("", QuoratePrimitiveKind.Lock, trial.Cancelled).AnyAsync(trial.Cancelled)
+            );
         });
 
         Task<Holder?> FirstHolderAsync(int owner) => observer.GetLock($"{owner}-0").GetHolderAsync(trial.Cancelled);
@@ -86,20 +89,22 @@ internal static class SessionScenarios
 
     /// <summary>Waits until a znode has no children on any surviving server.</summary>
     private static Task UntilEmptyAsync(Trial trial, string path) =>
-        Task.WhenAll(trial.Survivors.Select(async server =>
-        {
-            ZooKeeperSession? observer = null;
-            int children = -1;
-            await trial.UntilAsync(async () =>
+        Task.WhenAll(
+            trial.Survivors.Select(async server =>
             {
-                await Reconnecting.RetryAsync(CountAsync, trial.Cancelled);
-                return children == 0;
-            });
+                ZooKeeperSession? observer = null;
+                int children = -1;
+                await trial.UntilAsync(async () =>
+                {
+                    await Reconnecting.RetryAsync(CountAsync, trial.Cancelled);
+                    return children == 0;
+                });
 
-            async Task CountAsync()
-            {
-                observer = observer is { IsOpen: true } ? observer : await trial.Clients.ZooKeeperAsync(server);
-                children = await observer.CountChildrenAsync(path);
-            }
-        }));
+                async Task CountAsync()
+                {
+                    observer = observer is { IsOpen: true } ? observer : await trial.Clients.ZooKeeperAsync(server);
+                    children = await observer.CountChildrenAsync(path);
+                }
+            })
+        );
 }

@@ -10,10 +10,8 @@ internal sealed class SharedWatches(Trial trial, List<string> paths)
     private long _createdAt;
 
     public static Scenario Failover(int sessions, int znodes) =>
-        new(
-            "restore-watches",
-            $"the leader is killed while {sessions:N0} sessions watch the same {znodes:N0} znodes",
-            trial => new SharedWatches(trial, [.. Enumerable.Range(0, znodes).Select(static i => $"/shared/{i}")]).RunAsync(sessions)
+        new("restore-watches", $"the leader is killed while {sessions:N0} sessions watch the same {znodes:N0} znodes", trial =>
+            new SharedWatches(trial, [.. Enumerable.Range(0, znodes).Select(static i => $"/shared/{i}")]).RunAsync(sessions)
         );
 
     private async Task RunAsync(int sessions)
@@ -38,7 +36,8 @@ internal sealed class SharedWatches(Trial trial, List<string> paths)
     }
 
     /// <summary>Waits until every session has its watches, and has read through its current connection.</summary>
-    private Task RecoverAsync() => trial.UntilAsync(async () =>
+    private Task RecoverAsync() =>
+        trial.UntilAsync(async () =>
         {
             ZooKeeperSession[] before = [.. _sessions];
             await Task.WhenAll(Enumerable.Range(0, _sessions.Length).Select(RecoverOneAsync));

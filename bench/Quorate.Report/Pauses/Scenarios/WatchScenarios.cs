@@ -31,7 +31,9 @@ internal static class WatchScenarios
         };
 
     public static Scenario MapBatch(int watchers, int entries) =>
-        new("map-watchers", $"one batch writes {entries:N0} entries to a map with {watchers:N0} watchers", trial => MapBatchAsync(trial, watchers, entries))
+        new("map-watchers", $"one batch writes {entries:N0} entries to a map with {watchers:N0} watchers", trial =>
+            MapBatchAsync(trial, watchers, entries)
+        )
         {
             Peer = PauseSystem.EtcdName,
             OnEtcd = trial => EtcdScenarios.BatchAsync(trial, watchers, entries),
