@@ -9,6 +9,7 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
         static job => job.Name,
         job => JobOwner.Of(application, job.Type)
     );
+    private readonly Dictionary<string, ChangeSignal> _wakeups = jobs.ToDictionary(static job => job.Name, static _ => new ChangeSignal());
     private readonly TaskCompletionSource<long> _number = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile RunningInstances? _others;
 
@@ -24,16 +25,30 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
     /// <summary>Gets the other instances, or null until this one has registered.</summary>
     public RunningInstances? Others => _others;
 
-    /// <summary>Gets the signal that an instance has started or stopped.</summary>
-    public ChangeSignal Changed { get; } = new();
+    /// <summary>Gets the signal that the instances were first read, or that a job has gained its first or lost its last instance.</summary>
+    public ChangeSignal JobsChanged { get; } = new();
 
     public bool Has(string job) => _owners.ContainsKey(job);
 
     public JobOwner OwnerOf(JobDefinition job) => _owners[job.Name];
 
     /// <summary>Determines whether this instance's schedule applies, because the instance that started last has the same.</summary>
-    public bool IsCurrent(JobDefinition job) =>
-        _others?.With(job.Name).Take(1).All(newest => newest.Instance < Number.Result || newest.Schedule == job.Schedule.Text) == true;
+    public bool IsCurrent(JobDefinition job) => IsCurrent(job, _others);
+
+    /// <summary>Returns the signal that a change of the instances concerns a job's scheduler.</summary>
+    public ChangeSignal WakeupOf(JobDefinition job) => _wakeups[job.Name];
+
+    /// <summary>
+    /// Wakes the schedulers that a change of the instances affects. The newest instance of a job wakes at every change, because a snapshot
+    /// can omit an instance that has stored another schedule and stopped.
+    /// </summary>
+    public void OnChanged(RunningInstances? before, RunningInstances? after, Func<JobDefinition, bool> isAffected)
+    {
+        foreach (var job in jobs.Where(job => IsNewest(job, _others) || isAffected(job)))
+            WakeupOf(job).Raise();
+        if (before is null || after is null || !before.Jobs.SetEquals(after.Jobs))
+            JobsChanged.Raise();
+    }
 
     /// <param name="stalled">Withdraws the instance without the thread pool, so that the others do not wait for its schedules.</param>
     public async Task RunAsync(CancellationToken stalled, CancellationToken stopping)
@@ -61,15 +76,22 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
     {
         await foreach (var entries in instances.FollowAsync(stopping).ConfigureAwait(false))
         {
-            var others = new RunningInstances(entries.Where(entry => entry.Key != number));
-            others.LogUnreadable(_others, instances.Name, Logger);
+            var before = _others;
+            var others = new RunningInstances(entries.Where(entry => entry.Key != number), before);
+            others.LogUnreadable(before, instances.Name, Logger);
             foreach (var job in jobs)
                 problems.Set(this, job.Name, CollisionOf(job, others), LogLevel.Error);
             problems.Recovered(this);
             _others = others;
-            Changed.Raise();
+            OnChanged(before, others, job => IsCurrent(job, before) != IsCurrent(job, others));
         }
     }
+
+    private bool IsNewest(JobDefinition job, RunningInstances? others) =>
+        others?.With(job.Name).Take(1).All(newest => newest.Instance < Number.Result) == true;
+
+    private bool IsCurrent(JobDefinition job, RunningInstances? others) =>
+        IsNewest(job, others) || others?.With(job.Name).First().Schedule == job.Schedule.Text;
 
     /// <summary>Applications that have chosen one scope may share a job's class.</summary>
     private string? CollisionOf(JobDefinition job, RunningInstances others)

@@ -27,7 +27,7 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
     /// <summary>Enqueues what is due, and sleeps until the next occurrence.</summary>
     public async Task StepAsync(CancellationToken stopping)
     {
-        var changed = instance.Changed.Next;
+        var changed = instance.WakeupOf(job).Next;
         var until = clock.Local.GetUtcNow() + s_maxSleep;
         bool schedules = instance.IsCurrent(job) && (move is null || await move.IsReadyAsync(stopping).ConfigureAwait(false));
         if (schedules && await AdvanceAsync(stopping).ConfigureAwait(false) - clock.Correction is { } next && next < until)
@@ -45,9 +45,12 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
     private async Task<DateTimeOffset?> AdvanceAsync(CancellationToken stopping)
     {
         using var deadline = new TimeLimit(JobStore.CallTimeout, stopping);
-        var step = await (
-            move?.TransactAsync(AdvanceAsync, deadline.Token) ?? instance.Store.Client.TransactAsync(AdvanceAsync, deadline.Token)
-        ).ConfigureAwait(false);
+        var trial = new StepAccess(job.Name, transaction: null);
+        var step = await AdvanceAsync(trial, deadline.Token).ConfigureAwait(false);
+        if (trial.HasWrites)
+            step = await (
+                move?.TransactAsync(AdvanceAsync, deadline.Token) ?? instance.Store.Client.TransactAsync(AdvanceAsync, deadline.Token)
+            ).ConfigureAwait(false);
         _firstSince = null;
         Report(step);
         if (step.IsMoved)
@@ -57,13 +60,16 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
         return ClockRepair.IsAhead(step.Record, step.Now) ? job.Schedule.NextAfter(step.Now) : step.Record.NextRun;
     }
 
-    private async Task<Step> AdvanceAsync(QuorateTransaction transaction, CancellationToken cancellationToken)
+    private Task<Step> AdvanceAsync(QuorateTransaction transaction, CancellationToken cancellationToken) =>
+        AdvanceAsync(new StepAccess(job.Name, transaction), cancellationToken);
+
+    private async Task<Step> AdvanceAsync(StepAccess access, CancellationToken cancellationToken)
     {
-        var entry = await transaction.GetAsync(instance.Store.Schedules, job.Name, cancellationToken).ConfigureAwait(false);
-        var stored = JobJson.TryRead<ScheduleRecord>(entry?.Value);
+        byte[]? entry = await access.ReadAsync(instance.Store.Schedules, cancellationToken).ConfigureAwait(false);
+        var stored = JobJson.TryRead<ScheduleRecord>(entry);
         var (unscoped, unidentified) = move is null
             ? default
-            : await move.ReadAsync(transaction, stored, cancellationToken).ConfigureAwait(false);
+            : await move.ReadAsync(access, stored, cancellationToken).ConfigureAwait(false);
         var previous = ScopeMove.Merge(stored, unscoped);
         var time = await clock
             .ReadAsync(previous is not null && ClockRepair.IsAhead(previous, clock.Now), cancellationToken)
@@ -72,14 +78,14 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
         var adopted = ClockRepair.SkipFalsePast(Adopt(previous, time), job.Schedule, time);
         var rewound =
             _sinceRewind.IsRunning && _sinceRewind.Elapsed < s_rewindInterval ? adopted : ClockRepair.Rewind(adopted, job.Schedule, time);
-        var record = await EnqueueDueAsync(transaction, rewound, unidentified, time.Now, cancellationToken).ConfigureAwait(false);
+        var record = await EnqueueDueAsync(access, rewound, unidentified, time.Now, cancellationToken).ConfigureAwait(false);
         record = record with { NextRun = job.Schedule.NextAfter(record.HandledUntil), MovedTo = null };
         if (record != stored)
-            transaction.Set(instance.Store.Schedules, job.Name, JobJson.Write(record = record with { Owner = instance.OwnerOf(job) }));
+            access.Set(instance.Store.Schedules, record = record with { Owner = instance.OwnerOf(job) });
         if (unscoped is not null)
-            move!.Write(transaction, unscoped, record);
+            move!.Write(access, unscoped, record);
         if (move is not null && (move.HasWaited || _firstSince is not null))
-            await move.EndWaitAsync(transaction, cancellationToken).ConfigureAwait(false);
+            await move.EndWaitAsync(access, cancellationToken).ConfigureAwait(false);
         return new(
             record,
             unidentified,
@@ -110,7 +116,7 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
     }
 
     private async Task<ScheduleRecord> EnqueueDueAsync(
-        QuorateTransaction transaction,
+        StepAccess access,
         ScheduleRecord record,
         UnidentifiedJob? unidentified,
         DateTimeOffset now,
@@ -128,7 +134,7 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
             : await queue.CountAsync(cancellationToken).ConfigureAwait(false) == 0 ? 1
             : 0;
         foreach (var time in due.Where(time => unidentified?.Takes(time) != true).TakeLast(count))
-            transaction.Add(queue, JobJson.Write(new Occurrence(time, IsManual: false)));
+            access.Add(queue, new Occurrence(time, IsManual: false));
         var resumed = due.Count > 0 ? due[0] : handled;
         return record with { HandledUntil = handled, LastGap = next < resumed ? new(record.HandledUntil, resumed) : record.LastGap };
     }

@@ -73,17 +73,17 @@ internal sealed class ScopeMove(JobDefinition job, JobInstance instance, Unscope
 
     /// <summary>Reads the unscoped job, if this scope continues it or cannot tell whether it should.</summary>
     public async Task<(ScheduleRecord? Own, UnidentifiedJob? Unidentified)> ReadAsync(
-        QuorateTransaction transaction,
+        StepAccess access,
         ScheduleRecord? scoped,
         CancellationToken cancellationToken
     )
     {
         if (unscoped.IsForbidden)
             return default;
-        var entry = await transaction.GetAsync(unscoped.Store.Schedules, job.Name, cancellationToken).ConfigureAwait(false);
-        if (OwnRecord(entry?.Value) is { } own)
+        byte[]? entry = await access.ReadAsync(unscoped.Store.Schedules, cancellationToken).ConfigureAwait(false);
+        if (OwnRecord(entry) is { } own)
             return (_isReadOnly && own.HandledUntil <= scoped?.HandledUntil ? null : own, null);
-        return JobJson.TryRead<ScheduleRecord>(entry?.Value) is { Owner: null, MovedTo: null } other
+        return JobJson.TryRead<ScheduleRecord>(entry) is { Owner: null, MovedTo: null } other
             ? (null, new UnidentifiedJob(job, other, unscoped.Running?.With(job.Name).Any(static one => one.Owner is null) == true))
             : default;
     }
@@ -92,12 +92,12 @@ internal sealed class ScopeMove(JobDefinition job, JobInstance instance, Unscope
     public static ScheduleRecord? Merge(ScheduleRecord? scoped, ScheduleRecord? earlier) =>
         earlier is { MovedTo: null } ? earlier.HandledAtLeast(scoped?.HandledUntil ?? default) : scoped;
 
-    public void Write(QuorateTransaction transaction, ScheduleRecord earlier, ScheduleRecord scoped)
+    public void Write(StepAccess access, ScheduleRecord earlier, ScheduleRecord scoped)
     {
         var copy = scoped with { MovedTo = instance.Store.Scope };
         _hasWritten = copy != earlier && !_isReadOnly;
         if (_hasWritten)
-            transaction.Set(unscoped.Store.Schedules, job.Name, JobJson.Write(copy));
+            access.Set(unscoped.Store.Schedules, copy);
     }
 
     /// <summary>Reports a problem from the first occurrence that is left to an unidentified job until its instances have stopped.</summary>
@@ -115,10 +115,10 @@ internal sealed class ScopeMove(JobDefinition job, JobInstance instance, Unscope
     }
 
     /// <summary>Ends the forwarding of operators' actions to the unscoped job.</summary>
-    public async Task EndWaitAsync(QuorateTransaction transaction, CancellationToken cancellationToken)
+    public async Task EndWaitAsync(StepAccess access, CancellationToken cancellationToken)
     {
-        if (await transaction.GetAsync(instance.Store.Waiting, job.Name, cancellationToken).ConfigureAwait(false) is not null)
-            transaction.Remove(instance.Store.Waiting, job.Name);
+        if (await access.ReadAsync(instance.Store.Waiting, cancellationToken).ConfigureAwait(false) is not null)
+            access.Remove(instance.Store.Waiting);
     }
 
     /// <summary>Moves the occurrences that are ready into the scope's queue. They keep their ids.</summary>

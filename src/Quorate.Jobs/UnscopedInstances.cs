@@ -26,7 +26,7 @@ internal sealed class UnscopedInstances(JobInstance instance, bool? isSameApplic
         try
         {
             await foreach (var entries in Store.Instances.FollowAsync(stopping).ConfigureAwait(false))
-                Update(new RunningInstances(entries));
+                Update(new RunningInstances(entries, _running));
         }
         catch (QuorateNotAllowedException) when (!IsDeclared)
         {
@@ -43,8 +43,11 @@ internal sealed class UnscopedInstances(JobInstance instance, bool? isSameApplic
 
     private void Update(RunningInstances? running)
     {
+        var before = _running;
         (_running, _isForbidden) = (running, running is null);
         instance.Problems.Recovered(this);
-        instance.Changed.Raise();
+        instance.OnChanged(before, running, job =>
+            before is null || running?.FormsOf(job.Name).SetEquals(before.FormsOf(job.Name)) != true
+        );
     }
 }

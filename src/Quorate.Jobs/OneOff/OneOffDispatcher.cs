@@ -18,7 +18,7 @@ internal sealed class OneOffDispatcher(OneOffStore store, JobInstance instance, 
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        for (var changed = instance.Changed.Next; instance.Others is null; changed = instance.Changed.Next)
+        for (var changed = instance.JobsChanged.Next; instance.Others is null; changed = instance.JobsChanged.Next)
             await changed.WaitAsync(stopping).ConfigureAwait(false); // the clock needs the votes of the others
         using var usable = CancellationTokenSource.CreateLinkedTokenSource(stopping, pool.Stalled);
         try

@@ -13,7 +13,7 @@ internal sealed class UnhandledJobs(JobInstance instance, JobClock clock, Unscop
     public async Task StepAsync(CancellationToken stopping)
     {
         using var interval = new TimeLimit(s_interval, clock.Local, stopping);
-        var changed = instance.Changed.Next;
+        var changed = instance.JobsChanged.Next;
         await CheckAsync(instance.Store, instance.Others, name => !instance.Has(name), stopping).ConfigureAwait(false);
         if (unscoped is not null)
             await CheckAsync(unscoped.Store, unscoped.Running, instance.Has, stopping).ConfigureAwait(false);
