@@ -3,6 +3,17 @@ namespace Quorate.Client.Core;
 /// <summary>Connects to the members in turn. After a whole round of failed attempts it backs off, twice as long after each round.</summary>
 internal sealed class MemberDialer
 {
+    /// <summary>The fractional parts of the square roots of 5, 2, 3, 13, 7 and 11, in units of 2^-64. Their multiples fill the range evenly.</summary>
+    private static readonly ulong[] s_multipliers =
+    [
+        0x3C6EF372FE94F82B,
+        0x6A09E667F3BCC908,
+        0xBB67AE8584CAA73B,
+        0x9B05688C2B3E6C1F,
+        0xA54FF53A5F1D36F1,
+        0x510E527FADE682D1,
+    ];
+
     private readonly INetwork _network;
     private readonly ServerList? _root;
     private readonly Func<string[]>? _findServers;
@@ -10,6 +21,7 @@ internal sealed class MemberDialer
     private readonly ReplicaRoute _replicas;
     private Prng _prng;
     private bool _redials;
+    private int _losses;
 
     /// <summary>The working member that the session has left for its own one, until it is served again or has tried to go back.</summary>
     private string? _left;
@@ -112,6 +124,18 @@ internal sealed class MemberDialer
     }
 
     public void EndMove() => _left = null;
+
+    /// <summary>
+    /// Chooses the order of the next attempts when the first member in a row fails (partitions.md §3.4). Session ids are consecutive, so
+    /// their multiples divide clients more evenly than random numbers. Each loss has another multiplier, or the clients that have moved
+    /// together would stay together.
+    /// </summary>
+    /// <param name="session">The session's id, or 0 if there is none.</param>
+    public void OnMemberFailed(long session)
+    {
+        if (Failures == 0)
+            Servers.LeaveCurrent(session == 0 ? _prng.Next() : (ulong)session * s_multipliers[_losses++ % s_multipliers.Length]);
+    }
 
     /// <summary>Schedules the next attempt after a connection has ended, on purpose or by a failure.</summary>
     public void ScheduleRetry(long now, bool failed)

@@ -207,6 +207,8 @@ internal sealed class MemberSession(
         channel.Phase = SessionPhase.Disconnected;
         if (IsRoot && !isPlanned)
             _identity.OnAttemptFailed();
+        if (!isPlanned)
+            dialer.OnMemberFailed(Id);
         dialer.ScheduleRetry(channel.Now, failed: !hasEnded); // also after a handshake: a member may accept and disconnect repeatedly
     }
 

@@ -5,7 +5,14 @@ namespace Quorate.Client.Core;
 /// <summary>Holds the addresses that a client tries in turn: those that it was given, followed by those that members reported.</summary>
 internal sealed class ServerList(IReadOnlyList<string> given, int first)
 {
-    private int _index = first;
+    /// <summary>The address with which each round begins.</summary>
+    private int _origin = first;
+
+    /// <summary>The position of the last attempt in its round.</summary>
+    private int _position;
+
+    /// <summary>A fraction of 2^64 that selects the address after the origin, and the direction of the round.</summary>
+    private ulong _order;
 
     /// <summary>Gets the addresses. The list is replaced and never changed, so any thread may read it.</summary>
     public IReadOnlyList<string> All { get; private set; } = [.. given];
@@ -25,14 +32,25 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
     private int Stride =>
         Enumerable.Range(1, Count / 2).LastOrDefault(stride => BigInteger.GreatestCommonDivisor(stride, 6 * Count).IsOne, 1);
 
-    public string Next() => Current = All[_index = (_index + Stride) % Count];
+    public string Next()
+    {
+        _position = (_position + 1) % Count;
+        return Current = All[(_origin + Stride * StepsTo(_position)) % Count];
+    }
 
     /// <summary>Makes <paramref name="address"/> the next address, if the list contains it.</summary>
     public void ContinueAt(string address)
     {
         for (int i = 0; i < Count; i++)
             if (All[i] == address)
-                _index = i + Count - Stride;
+                (_origin, _position) = (i, -1);
+    }
+
+    /// <summary>Begins a round that tries the current address last. Evenly distributed fractions select each other address equally often.</summary>
+    public void LeaveCurrent(ulong fraction)
+    {
+        ContinueAt(Current);
+        (_position, _order) = (0, fraction);
     }
 
     /// <summary>
@@ -74,6 +92,16 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
             all.Add(address);
         }
         All = all;
+    }
+
+    private int StepsTo(int position)
+    {
+        if (position == 0)
+            return 0;
+        int others = Count - 1;
+        int skipped = (int)Math.BigMul(_order, (ulong)others, out ulong rest);
+        int walked = (long)rest < 0 ? others - (position - 1) : position - 1;
+        return 1 + (skipped + walked) % others;
     }
 
     private static bool IsLoopback(string address) =>

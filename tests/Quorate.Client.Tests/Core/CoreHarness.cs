@@ -15,7 +15,7 @@ internal sealed class CoreHarness : IEventLog
     public CoreHarness(params string[] servers)
         : this(own: null, servers) { }
 
-    public CoreHarness(OwnMember? own, string[] servers)
+    public CoreHarness(OwnMember? own, string[] servers, ulong seed = 1)
     {
         string[] all = servers.Length > 0 ? servers : ["a:1", "b:2", "c:3"];
         Core = new ClientCore(
@@ -26,7 +26,7 @@ internal sealed class CoreHarness : IEventLog
                 Own = own,
                 Name = "me",
                 SessionTimeoutMillis = 9_000,
-                Seed = 1,
+                Seed = seed,
                 Identity = Identity,
             },
             this
@@ -36,6 +36,9 @@ internal sealed class CoreHarness : IEventLog
     public ScriptedNetwork Network { get; } = new();
     public ClientCore Core { get; }
     public List<string> LogLines { get; } = [];
+
+    /// <summary>Gets or sets the session in the member's welcome.</summary>
+    public long SessionId { get; set; } = Session;
 
     /// <summary>Gets or sets the cluster id that the member reports. Members of 0.1.1 report none.</summary>
     public ulong Cluster { get; set; }
@@ -103,7 +106,7 @@ internal sealed class CoreHarness : IEventLog
         {
             w.Byte((byte)HandshakeResult.Welcome);
             w.Text("");
-            w.Int64(Session);
+            w.Int64(SessionId);
             w.UInt64(11);
             w.UInt64(22);
             w.Int32(9_000);
