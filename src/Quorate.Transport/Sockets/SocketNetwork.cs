@@ -32,7 +32,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     private const long SweepMicros = 5_000_000;
 
     private readonly ConcurrentQueue<Action> _posted = new();
-    private readonly List<HandshakeThread> _handshakeThreads = [];
+    private readonly List<HandshakeThreads> _handshakeThreads = [];
     private readonly ResolvingDials _resolving = new(wakeup);
     private readonly List<SocketConnection> _dirty = [];
     private readonly List<SocketConnection> _urgent = [];
@@ -119,10 +119,10 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         Tap?.Dialed(connection);
     }
 
-    /// <summary>Starts a thread that stops when the network is disposed.</summary>
-    internal HandshakeThread NewHandshakeThread()
+    /// <summary>Starts threads that stop when the network is disposed.</summary>
+    internal HandshakeThreads NewHandshakeThreads(int count, int maxUnfinished, HandshakeFailureLog notes)
     {
-        _handshakeThreads.Add(new());
+        _handshakeThreads.Add(new(count, maxUnfinished, notes));
         return _handshakeThreads[^1];
     }
 

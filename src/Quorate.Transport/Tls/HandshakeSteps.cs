@@ -8,7 +8,7 @@ namespace Quorate.Transport.Sockets;
 /// <summary>Performs the steps of one handshake that wait for the network, on a <see cref="HandshakeThread"/> and with one deadline.</summary>
 internal sealed class HandshakeSteps(HandshakeThread thread)
 {
-    private const long TimeoutMicros = 5_000_000;
+    internal const long TimeoutMicros = 5_000_000;
 
     private readonly long _deadline = BootClock.Micros() + TimeoutMicros;
 

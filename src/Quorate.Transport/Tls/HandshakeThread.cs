@@ -4,29 +4,35 @@ using System.Net.Sockets;
 namespace Quorate.Transport.Sockets;
 
 /// <summary>
-/// Runs all handshakes of a <see cref="TlsNetwork"/> on one thread. A handshake is an asynchronous method that awaits only this class, so
+/// Runs handshakes of a <see cref="TlsNetwork"/> on one thread. A handshake is an asynchronous method that awaits only this class, so
 /// it always continues on this thread, and occupies no thread while its peer is silent.
 /// </summary>
 internal sealed class HandshakeThread : IDisposable
 {
-    /// <summary>While this many handshakes are unfinished, further callers wait in the listen backlog.</summary>
-    internal const int MaxWaiting = 1024;
-
     private readonly ConcurrentQueue<Action> _posted = new();
     private readonly List<TlsListener> _listeners = [];
     private readonly List<Waiter> _waiters = [];
     private readonly SocketWakeup _wakeup = new();
     private readonly SocketSelector _selector;
+    private readonly WaitingCallers _callers;
+    private readonly int _maxUnfinished;
     private readonly Thread _thread;
     private volatile bool _isStopping;
 
-    public HandshakeThread()
+    /// <param name="maxUnfinished">While this many handshakes are unfinished, the thread takes no further caller.</param>
+    public HandshakeThread(WaitingCallers callers, int maxUnfinished)
     {
+        (_callers, _maxUnfinished) = (callers, maxUnfinished);
         _selector = new(_wakeup);
         _thread = OutOfMemory.StartThread("quorate-tls", Run);
     }
 
     public bool IsStopping => _isStopping;
+
+    private bool HasCapacity => _waiters.Count < _maxUnfinished;
+
+    /// <summary>Makes the thread look for waiting callers. Any thread may call it.</summary>
+    public void Wake() => _wakeup.Signal();
 
     /// <summary>Runs an action on this thread. Any thread may call it.</summary>
     public void Post(Action action)
@@ -35,7 +41,7 @@ internal sealed class HandshakeThread : IDisposable
         _wakeup.Signal();
     }
 
-    /// <summary>Takes ownership of a listener. Any thread may call it.</summary>
+    /// <summary>Accepts callers of a listener, which must stay open until the thread has stopped. Any thread may call it.</summary>
     public void Add(TlsListener listener) => Post(() => _listeners.Add(listener));
 
     /// <summary>Waits until a socket is ready. The result is false after the deadline, and when the thread stops.</summary>
@@ -49,7 +55,7 @@ internal sealed class HandshakeThread : IDisposable
         return Add(new Waiter(deadline) { Lookup = lookup });
     }
 
-    /// <summary>Fails the unfinished handshakes and closes the listeners.</summary>
+    /// <summary>Fails the unfinished handshakes.</summary>
     public void Dispose()
     {
         _isStopping = true;
@@ -81,12 +87,13 @@ internal sealed class HandshakeThread : IDisposable
             // Each round begins few handshakes, so that in a reconnect storm the earlier ones finish in time.
             if (_posted.TryDequeue(out var action))
                 action();
+            _callers.DropLate(now);
+            if (HasCapacity)
+                _callers.TakeNewest()?.Invoke(this);
             foreach (var listener in _listeners)
                 if (ready.Contains(listener.Socket))
                     listener.Accept();
         }
-        foreach (var listener in _listeners)
-            Endpoints.StopListening(listener.Socket);
     }
 
     private HashSet<Socket> Select()
@@ -107,11 +114,12 @@ internal sealed class HandshakeThread : IDisposable
         {
             if (listener.ResumeAt > now)
                 wake = Math.Min(wake, listener.ResumeAt);
-            else if (_waiters.Count < MaxWaiting)
+            else if (HasCapacity)
                 reads.Add(listener.Socket);
         }
         List<Socket> errors = [.. writes]; // Windows reports a failed dial only in this list
-        _selector.Select(reads, writes, errors, _wakeup.MaySleep() && _posted.IsEmpty ? EventLoop.Timeout(wake, now) : 0);
+        bool maySleep = _wakeup.MaySleep() && _posted.IsEmpty && !(HasCapacity && _callers.Count > 0);
+        _selector.Select(reads, writes, errors, maySleep ? EventLoop.Timeout(wake, now) : 0);
         _wakeup.Awake();
         _wakeup.Drain();
         return [.. reads, .. writes, .. errors];

@@ -6,21 +6,31 @@ using Quorate.Wire.Tls;
 namespace Quorate.Transport.Sockets;
 
 /// <summary>
-/// An <see cref="INetwork"/> that adds TLS. Accepting, dialing and handshakes run on a <see cref="HandshakeThread"/>. The event loop
+/// An <see cref="INetwork"/> that adds TLS. Accepting, dialing and handshakes run on <see cref="HandshakeThreads"/>. The event loop
 /// receives only established connections, so failed handshakes cost it nothing.
 /// </summary>
 internal sealed class TlsNetwork(SocketNetwork network, PortHandshakes handshakes, HandshakeFailureLog notes) : INetwork
 {
-    /// <summary>The maximum number of concurrent handshakes at a shared port. Each takes a few milliseconds of processor time.</summary>
-    internal const int MaxPendingHandshakes = 256;
+    /// <summary>The limit of unfinished handshakes at a shared port. Further callers wait in <see cref="WaitingCallers"/>.</summary>
+    internal const int MaxUnfinishedIfShared = 256;
 
-    private readonly HandshakeThread _thread = network.NewHandshakeThread();
+    /// <summary>The limit of unfinished handshakes at any other port. Further callers wait in the listen backlog.</summary>
+    internal const int MaxUnfinished = 1024;
 
     public TlsNetwork(SocketNetwork network, Certificates certificates, ClientCertificatePolicy asked, HandshakeFailureLog notes)
         : this(network, new PortHandshakes(certificates, asked), notes) { }
 
     /// <summary>Gets whether listening at the bound address of a plaintext listener adds TLS to that port.</summary>
     public bool SharesPorts { get; init; }
+
+    /// <summary>Gets the number of threads for handshakes, each of which takes a few milliseconds of processor time.</summary>
+    public int ThreadCount { get; init; } = 1;
+
+    /// <summary>Gets the <see cref="ThreadCount"/> of a client port, at which thousands of clients can arrive together.</summary>
+    public static int ThreadsForClients => Math.Min(Environment.ProcessorCount, 16);
+
+    private HandshakeThreads Threads =>
+        field ??= network.NewHandshakeThreads(ThreadCount, SharesPorts ? MaxUnfinishedIfShared : MaxUnfinished, notes);
 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept)
     {
@@ -31,7 +41,7 @@ internal sealed class TlsNetwork(SocketNetwork network, PortHandshakes handshake
         }
         var socket = Endpoints.Listen(address);
         network.Tap?.Listening(accept);
-        _thread.Add(new TlsListener(socket, caller => _ = HandshakeAsync(caller, accept), notes));
+        Threads.Listen(socket, (caller, thread) => _ = HandshakeAsync(caller, accept, thread));
         return Endpoints.Text(socket.LocalEndPoint);
     }
 
@@ -40,7 +50,7 @@ internal sealed class TlsNetwork(SocketNetwork network, PortHandshakes handshake
         var (host, port) = Endpoints.Split(address);
         var connection = network.NewConnection();
         network.BeginDial(connection, owner);
-        _thread.Post(() => _ = DialAsync(host, port, connection));
+        Threads.First.Post(() => _ = DialAsync(host, port, connection));
         return connection;
     }
 
@@ -53,21 +63,12 @@ internal sealed class TlsNetwork(SocketNetwork network, PortHandshakes handshake
     private void Share(SocketListener plain, Func<Connection, IConnectionOwner?> accept)
     {
         network.Tap?.Listening(accept);
-        var places = new SemaphoreSlim(MaxPendingHandshakes);
+        var threads = Threads;
         plain.RequiresTls = handshakes.PlaintextRefusal is not null;
-        plain.BeginTls = (socket, from) =>
-        {
-            if (places.Wait(0))
-            {
-                _thread.Post(() => _ = HandshakeAsync(socket, accept, places));
-                return;
-            }
-            socket.Dispose();
-            notes.Log(from, $"{MaxPendingHandshakes} other handshakes are in progress");
-        };
+        plain.BeginTls = (socket, from) => threads.Add(socket, from, thread => _ = HandshakeAsync(socket, accept, thread));
     }
 
-    private async Task HandshakeAsync(Socket socket, Func<Connection, IConnectionOwner?> accept, SemaphoreSlim? places = null)
+    private async Task HandshakeAsync(Socket socket, Func<Connection, IConnectionOwner?> accept, HandshakeThread thread)
     {
         string from = "";
         try
@@ -76,7 +77,7 @@ internal sealed class TlsNetwork(SocketNetwork network, PortHandshakes handshake
             from = Endpoints.Text(peer);
             socket.Blocking = false;
             socket.NoDelay = true;
-            var (established, caller) = await handshakes.AcceptAsync(socket, peer.Address, new(_thread)).ConfigureAwait(false);
+            var (established, caller) = await handshakes.AcceptAsync(socket, peer.Address, new(thread)).ConfigureAwait(false);
             string shown = caller?.GetNameInfo(X509NameType.SimpleName, forIssuer: false) ?? "";
             string subject = caller is null ? "" : SubjectName.Format(caller.SubjectName.RawData);
             network.Post(() =>
@@ -91,22 +92,18 @@ internal sealed class TlsNetwork(SocketNetwork network, PortHandshakes handshake
         {
             Endpoints.Disconnect(socket);
             // Port probes connect and disconnect without sending anything, so they are logged only at debug level.
-            if (!_thread.IsStopping)
+            if (!thread.IsStopping)
                 notes.Log(
                     from,
                     failure.Message,
                     failure is SocketException or TlsException { Kind: CloseKind.Closed } ? Severity.Debug : Severity.Warning
                 );
         }
-        finally
-        {
-            places?.Release();
-        }
     }
 
     private async Task DialAsync(string host, int port, SocketConnection connection)
     {
-        var steps = new HandshakeSteps(_thread);
+        var steps = new HandshakeSteps(Threads.First);
         var failures = new DialFailures();
         var lookup = NameLookup.Start(host);
         await steps.WaitAsync(lookup).ConfigureAwait(false);

@@ -123,6 +123,7 @@ internal sealed class MemberTls
             : new(network, _certificates, _options.ClientCertificateMode, new HandshakeFailureLog(_eventLog, areMembers: false))
             {
                 SharesPorts = _options.Compatibility.TlsOnClientPort,
+                ThreadCount = TlsNetwork.ThreadsForClients,
             };
 
     /// <summary>Returns the options with which this member connects to its own TLS client port and those of other members.</summary>
@@ -163,7 +164,11 @@ internal sealed class MemberTls
         {
             PlaintextRefusal = SecretSettings.OpensClientPort(_options) ? null : prefix => KeyRefusal.For(prefix, _options.Label),
         };
-        return new TlsNetwork(network, handshakes, new HandshakeFailureLog(_eventLog, areMembers: false)) { SharesPorts = true };
+        return new TlsNetwork(network, handshakes, new HandshakeFailureLog(_eventLog, areMembers: false))
+        {
+            SharesPorts = true,
+            ThreadCount = TlsNetwork.ThreadsForClients,
+        };
     }
 
     private ClientCertificatePolicy PeerMode => PortSettings.PeerCertificateMode(_options.Compatibility);

@@ -79,7 +79,7 @@ public sealed class TlsNetworkTests : IDisposable
 
     [Theory]
     [MemberData(nameof(TestHost.Kinds), MemberType = typeof(TestHost))]
-    public void A_shared_port_serves_both_kinds_and_limits_only_real_handshakes(string kind)
+    public async Task A_shared_port_serves_both_kinds_and_lets_callers_beyond_the_limit_of_handshakes_wait(string kind)
     {
         using var host = new TestHost(kind);
         host.Loop.Start();
@@ -91,17 +91,19 @@ public sealed class TlsNetworkTests : IDisposable
         )
         {
             SharesPorts = true,
+            ThreadCount = 2,
         };
         string address = host.Listen(_ => DelegateOwner.Echo());
         host.Invoke(() => tls.Listen(address, connection => connection.Certificate == "client" ? DelegateOwner.Echo() : null));
-        var silent = Enumerable.Range(0, TlsNetwork.MaxPendingHandshakes + 1).Select(_ => TestHost.Connect(address)).ToList();
+        var silent = Enumerable.Range(0, TlsNetwork.MaxUnfinishedIfShared + 10).Select(_ => TestHost.Connect(address)).ToList();
         using var secure = Connect(address, _authority.File, _authority.Issue("client"));
         Assert.True(Echoes(secure, [1, 2, 3]));
 
         foreach (var socket in silent)
             socket.Send([TlsHandshake.HandshakeRecordType]);
         Wait.Until(() => host.Invoke(() => host.Network.Count) == 1, "all sockets are handed over");
-        Assert.Contains(host.EventLog.Lines, text => text.EndsWith("256 other handshakes are in progress", StringComparison.Ordinal));
+        string own = _authority.Issue("client");
+        var waiting = Task.Factory.StartNew(() => Connect(address, _authority.File, own), TaskCreationOptions.LongRunning);
         using var plain = TestHost.Connect(address);
         foreach (byte next in new byte[] { 0, TlsHandshake.HandshakeRecordType })
         {
@@ -109,7 +111,10 @@ public sealed class TlsNetworkTests : IDisposable
             Assert.Equal([next], TestHost.ReadAll(plain, 1));
         }
         Assert.True(Echoes(secure, [4]));
+        Assert.Empty(host.EventLog.LinesExceptStalls);
         silent.ForEach(socket => socket.Dispose());
+        using var served = await waiting.WaitAsync(Wait.Timeout);
+        Assert.True(Echoes(served, [5]));
     }
 
     [Theory]
@@ -161,7 +166,7 @@ public sealed class TlsNetworkTests : IDisposable
         host.Loop.Start();
         var tls = CreateTlsNetwork(host, new TlsFiles(_authority.Issue("server")));
         string address = host.Invoke(() => tls.Listen("127.0.0.1:0", _ => DelegateOwner.Echo()));
-        var stalled = Enumerable.Range(0, HandshakeThread.MaxWaiting).Select(_ => TestHost.Connect(address)).ToList();
+        var stalled = Enumerable.Range(0, TlsNetwork.MaxUnfinished).Select(_ => TestHost.Connect(address)).ToList();
         stalled[0].Send([TlsHandshake.HandshakeRecordType]);
 
         using var stream = Connect(address, _authority.File);
