@@ -8,7 +8,7 @@
 # Tests with the trait Category=Simulated form a cpu job. The quick tier runs neither kind.
 
 # The projects in the cpu lane. All others are timed.
-cpu_projects=" Analyzers Kernel Lessons Packages Primitives Protocols Runtime Simulation Style Typed ZooKeeper "
+cpu_projects=" Analyzers Growth Kernel Lessons Packages Primitives Protocols Runtime Simulation Style Typed ZooKeeper "
 # These start first, so that no long job starts when the other lane is about to finish.
 longest_first=(Simulation Packages)
 # The projects that start so many processes that the native command pays off, and how many classes then run at once.
