@@ -22,6 +22,10 @@ internal sealed class PendingRows(RowTable applied)
     private readonly Queue<(long Sequence, long Session)> _ends = new();
     private Touched[] _touched = new Touched[16];
     private (uint Piece, int Length)[] _aside = new (uint, int)[16];
+
+    /// <summary>The index for <see cref="CollectOwned"/>. It is rarely needed, so it exists only from a call until no row is pending.</summary>
+    private PendingOwners? _owners;
+
     private int _touchedCount;
     private int _asideCount;
     private int _oldest;
@@ -76,13 +80,23 @@ internal sealed class PendingRows(RowTable applied)
     /// <summary>Gets or sets the work of all functions so far: one for a row that is visited, and ten or more for a change.</summary>
     public long Work { get; set; }
 
-    /// <summary>Adds the numbers of the pending rows that a session owns.</summary>
+    /// <summary>Adds the numbers of the pending rows that a session owns, without those that the current request gives it.</summary>
     public void CollectOwned(long session, List<int> into)
     {
-        _rows.Meter.Spend((long)Kernel.Work.Visit * Count);
+        if (Count == 0)
+            return;
+        int before = into.Count;
+        (_owners ??= IndexOwners()).Collect(session, into);
+        _rows.Meter.Spend(Kernel.Work.Lookup + (long)Kernel.Work.Visit * (into.Count - before));
+    }
+
+    private PendingOwners IndexOwners()
+    {
+        _rows.Meter.Spend((long)Kernel.Work.Lookup * Count);
+        var owners = new PendingOwners();
         for (int row = _oldest; row != 0; row = _sides[row].Newer)
-            if (_rows[row].Owner == session)
-                into.Add(row);
+            owners.Set(row, _rows[row].Owner);
+        return owners;
     }
 
     /// <summary>Checks whether a pending or applied row exists once all pending changes are applied.</summary>
@@ -212,6 +226,7 @@ internal sealed class PendingRows(RowTable applied)
             side.Touched = 0;
             Unqueue(touched.Row);
             Queue(touched.Row);
+            _owners?.Set(touched.Row, _rows[touched.Row].Owner);
         }
         _touchedCount = 0;
         RequestBytes = 0;
@@ -383,6 +398,9 @@ internal sealed class PendingRows(RowTable applied)
         if (!_sides[row].IsOrdered)
             _unordered--;
         _rows.Remove(row, _sides[row].IsOrdered);
+        _owners?.Set(row, 0);
+        if (Count == 0)
+            _owners = null;
     }
 
     private void Queue(int row)
