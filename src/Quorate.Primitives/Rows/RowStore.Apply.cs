@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Quorate.Primitives.Transactions;
 using Quorate.Primitives.Tree;
 using Quorate.Wire;
 
@@ -209,6 +210,7 @@ internal sealed partial class RowStore
     )
     {
         BeforeChange(row);
+        RowLocks.Notify(LockWatcher, _rows, row, isRemoval: false);
         _digest -= FingerprintOf(row);
         if ((what & RowChanges.Value) != 0)
             _rows.SetValue(row, value);
@@ -231,6 +233,7 @@ internal sealed partial class RowStore
         var key = _rows.Key(row);
         if (RowKeys.IsInterest(key))
             History.RemoveInterest(WatchInterests.IdIn(key));
+        RowLocks.Notify(LockWatcher, _rows, row, isRemoval: true);
         NotifyWatcher(key, version, isThere: false, default);
         _rows.Remove(row);
     }

@@ -100,7 +100,7 @@ internal sealed partial class RowStore
         return RowKeys.IsName(name) && RowsOf(kind, name).TryGet(key, out row);
     }
 
-    /// <summary>Returns a number that changes with the holders of a row lock, or 0 if there is no lock. Waiters poll it.</summary>
+    /// <summary>Returns a number that changes with the holders of a row lock, or 0 if there is no lock.</summary>
     /// <param name="key">The full key of a locked row, or of a reservation.</param>
     public long LockOf(ReadOnlySpan<byte> key)
     {
@@ -108,6 +108,8 @@ internal sealed partial class RowStore
             return LockVersionOf(key);
         return _rows.Find(key) is not 0 and var reservation ? _rows[reservation].Created : 0;
     }
+
+    public ILockWatcher? LockWatcher { get; set; }
 
     private long LockVersionOf(ReadOnlySpan<byte> key) =>
         _rows.Locks == 0 ? 0 : _locks.VersionOf(RowsOf(PrimitiveKind.Transaction, TransactionLog.Key), key);

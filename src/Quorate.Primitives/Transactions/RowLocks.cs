@@ -216,6 +216,18 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         return own.TryGet(KeyOf(key), out var row) ? row.Version : 0;
     }
 
+    /// <summary>Notifies the watcher if an applied row that changes is a lock, or if one that is removed is a reservation.</summary>
+    public static void Notify(ILockWatcher? watcher, RowTable rows, int row, bool isRemoval)
+    {
+        if (watcher is null)
+            return;
+        var key = rows.Key(row);
+        if (RowKeys.IsLock(key) && key[RowKeys.Locks.Length..] is [Held, .. var locked])
+            watcher.OnLockChanged(locked);
+        else if (isRemoval && key.StartsWith(RowKeys.Reservations))
+            watcher.OnLockChanged(key);
+    }
+
     public bool IsHeld(Rows asker, ReadOnlySpan<byte> key) => Any(asker) && TryGet(asker, key, out _, out _);
 
     /// <summary>Keeps the locked rows of an ending session until their transactions are finished.</summary>
@@ -286,9 +298,9 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         return isHeld;
     }
 
-    private static bool Has(ReadOnlySpan<byte> holders, in TransactionId id)
+    private bool Has(ReadOnlySpan<byte> holders, in TransactionId id)
     {
-        for (; !holders.IsEmpty; holders = holders[IdBytes..])
+        for (; !holders.IsEmpty; holders = holders[IdBytes..], applied.Meter.Spend(Work.Visit))
             if (Is(holders, id))
                 return true;
         return false;

@@ -10,35 +10,20 @@ namespace Quorate.Typed;
 /// </summary>
 internal sealed class LockWaits(FramedConnection client, ConnectionCommands commands, ConnectionReads reads)
 {
-    /// <summary>A transaction normally takes milliseconds. One that holds a lock this long is waiting for unavailable members.</summary>
-    private const long MaxWaitMicros = 10_000_000;
+    /// <summary>The memory limit for the waiting requests of one connection.</summary>
+    private const int MaxBytes = 8 * 1024 * 1024;
 
-    /// <summary>The memory limit for the waiting requests of one connection. Each turn visits all of them.</summary>
-    private const int MaxBytes = 4 * 1024 * 1024;
+    private readonly PartitionLockWaits _partition = PartitionLockWaits.Of(client.Frontend);
+    private readonly List<LockWait> _waits = [];
 
-    /// <summary>The memory of a waiting request, without its key and its frame.</summary>
-    private const int EntryBytes = 192;
+    /// <summary>The commands that have waited for a reservation, oldest first.</summary>
+    private readonly Queue<LockWait> _reserving = new();
 
-    private readonly List<Entry> _entries = [];
-    private bool _isRegistered;
+    /// <inheritdoc cref="PartitionLockWaits.Deadline"/>
+    public long Deadline => _partition.Deadline;
 
-    /// <summary>A waiting request.</summary>
-    /// <param name="Key">The full key of the row. It is empty for a decision that waits for a backup's hold.</param>
-    /// <param name="Lock">The holder of the lock, as returned by <see cref="RowStore.LockOf"/>.</param>
-    /// <param name="Since">The start of the wait, in monotonic microseconds.</param>
-    /// <param name="Command">The command number, or 0 for a read.</param>
-    /// <param name="Read">The whole frame of a read.</param>
-    /// <param name="Version">The version that was applied when the request first ran.</param>
-    private readonly record struct Entry(byte[] Key, long Lock, long Since, long Command, byte[] Read, long Version)
-    {
-        public int Bytes => EntryBytes + Key.Length + Read.Length;
-    }
-
-    /// <summary>Gets the time at which the oldest request times out, or a hold expires.</summary>
-    public long Deadline => _entries.Count == 0 ? Instant.Never : _entries.Min(DeadlineOf);
-
-    private long DeadlineOf(Entry entry) =>
-        Math.Min(entry.Since + MaxWaitMicros, entry.Key.Length == 0 ? client.Frontend.Cluster.Hold!.Until : Instant.Never);
+    /// <inheritdoc cref="PartitionLockWaits.Resume"/>
+    public void Resume(long now) => _partition.Resume(now);
 
     /// <summary>Keeps a decision until no backup holds decisions any longer (backup.md §3).</summary>
     public void AddHeldDecision(long number) => AddCommand([], number);
@@ -50,52 +35,67 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
 
     private void Add(ReadOnlySpan<byte> key, long command, ReadOnlySpan<byte> read, long since, long firstVersion)
     {
-        long version = Math.Min(firstVersion, client.Sessions.LastZxid);
-        var entry = new Entry(key.ToArray(), key.IsEmpty ? 0 : client.Frontend.Store.LockOf(key), since, command, read.ToArray(), version);
-        if (client.Charges.LockBytes + entry.Bytes > MaxBytes || !client.Charges.ChargeWaiting(entry.Bytes))
+        var wait = new LockWait(this, since)
         {
-            Refuse(entry, AnswerCode.Busy, ClientMemory.InputFull);
+            Key = key.ToArray(),
+            Lock = key.IsEmpty ? 0 : client.Frontend.Store.LockOf(key),
+            Command = command,
+            Read = read.ToArray(),
+            Version = Math.Min(firstVersion, client.Sessions.LastZxid),
+        };
+        if (client.Charges.LockBytes + wait.Bytes > MaxBytes || !client.Charges.ChargeWaiting(wait.Bytes))
+        {
+            Refuse(wait, AnswerCode.Busy, ClientMemory.InputFull);
             return;
         }
-        if (!_isRegistered)
-            client.Frontend.LockWaits.Add(this);
-        _isRegistered = true;
         client.Sessions.OnFrontendWork();
-        Keep(entry);
+        Keep(wait);
+        if (command == 0 || !key.StartsWith(RowKeys.Reservations))
+            return;
+        if (_reserving.Count == 0)
+            _partition.AddContender(this);
+        _reserving.Enqueue(wait);
     }
 
-    private void Keep(in Entry entry)
+    private void Keep(LockWait wait)
     {
-        _entries.Add(entry);
-        client.Charges.LockBytes += entry.Bytes;
+        wait.ListIndex = _waits.Count;
+        _waits.Add(wait);
+        _partition.Add(wait);
+        client.Charges.LockBytes += wait.Bytes;
     }
 
-    /// <summary>Resumes the requests whose row is free or has another holder, and refuses those that have timed out.</summary>
-    public void Resume(long now)
+    private void Remove(LockWait wait)
     {
-        var waiting = _entries.ToArray();
-        _entries.Clear();
-        client.Charges.LockBytes = 0;
+        var last = _waits[^1];
+        _waits[last.ListIndex = wait.ListIndex] = last;
+        _waits.RemoveAt(_waits.Count - 1);
+        if (_waits.Count == 0)
+            _waits.TrimExcess();
+        _partition.Remove(wait);
+        client.Charges.LockBytes -= wait.Bytes;
+    }
+
+    /// <summary>Continues a request whose lock has changed, or refuses one that has timed out.</summary>
+    public void Resume(LockWait wait, long now)
+    {
+        const string timedOut = "the data is locked by a cross-partition transaction that is waiting for unavailable members";
+        Remove(wait);
+        if (!client.IsOpen)
+            return;
         client.BeginOutput();
-        foreach (var entry in waiting)
-        {
-            if (!client.IsOpen)
-                return;
-            if (now - entry.Since >= MaxWaitMicros)
-                RefuseTimedOut(entry);
-            else if (IsBlocked(entry))
-                Keep(entry);
-            else if (entry.Command != 0)
-                client.RefuseFrame(ClientFrame.Command, entry.Command, AnswerCode.Locked, "");
-            else if (MayReply())
-                reads.Answer(entry.Read, entry.Since, entry.Version);
-            else
-                Refuse(entry, AnswerCode.Busy, "this client has not read its earlier responses");
-        }
+        if (now >= wait.Deadline)
+            Refuse(wait, AnswerCode.Locked, timedOut);
+        else if (IsBlocked(wait))
+            Keep(wait);
+        else if (wait.Command != 0)
+            Refuse(wait, AnswerCode.Locked, "");
+        else if (MayReply())
+            reads.Answer(wait.Read, wait.Since, wait.Version);
+        else
+            Refuse(wait, AnswerCode.Busy, "this client has not read its earlier responses");
         client.Charges.ChargeWaiting();
         client.FlushOutput();
-        if (_entries.Count == 0)
-            Clear();
     }
 
     private bool MayReply()
@@ -103,38 +103,38 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
         return client.AcceptsFrames && !reads.HoldsTooMuch;
     }
 
-    private bool IsBlocked(in Entry entry) =>
-        entry.Key.Length == 0
+    private bool IsBlocked(LockWait wait) =>
+        wait.IsHeldDecision
             ? client.Frontend.Cluster.Hold!.IsActive
-            : client.Frontend.Store.LockOf(entry.Key) == entry.Lock && entry.Lock != 0 && !BlocksWindow(entry);
+            : client.Frontend.Store.LockOf(wait.Key) == wait.Lock && wait.Lock != 0 && !BlocksWindow(wait);
+
+    /// <summary>Ends the waits for a reservation that block the client's numbers. Returns whether others remain.</summary>
+    public bool CheckWindow()
+    {
+        while (_reserving.TryPeek(out var oldest) && (!oldest.IsWaiting || BlocksWindow(oldest)))
+            if (_reserving.Dequeue().IsWaiting)
+                Resume(oldest, client.Sessions.Now.Micros);
+        return _reserving.Count > 0;
+    }
 
     /// <summary>
     /// Determines whether a command that waits for its turn must be sent again under a new number. The client could otherwise run out of
     /// numbers, and could not send the commit that this command waits for.
     /// </summary>
-    private bool BlocksWindow(in Entry entry) =>
-        entry.Command != 0
-        && commands.LastNumber - entry.Command >= ConnectionCommands.MaxUnconfirmed * 3 / 4
-        && entry.Key.AsSpan().StartsWith(RowKeys.Reservations);
+    private bool BlocksWindow(LockWait wait) =>
+        wait.Command != 0
+        && commands.LastNumber - wait.Command >= ConnectionCommands.MaxUnconfirmed * 3 / 4
+        && wait.Key.AsSpan().StartsWith(RowKeys.Reservations);
 
     public void Clear()
     {
-        if (_isRegistered)
-            client.Frontend.LockWaits.Remove(this);
-        _isRegistered = false;
-        _entries.Clear();
-        _entries.TrimExcess();
+        while (_waits.Count > 0)
+            Remove(_waits[^1]);
     }
 
-    private void RefuseTimedOut(in Entry entry)
+    private void Refuse(LockWait wait, AnswerCode code, string reason)
     {
-        const string reason = "the data is locked by a cross-partition transaction that is waiting for unavailable members";
-        Refuse(entry, AnswerCode.Locked, reason);
-    }
-
-    private void Refuse(in Entry entry, AnswerCode code, string reason)
-    {
-        long id = entry.Command != 0 ? entry.Command : new ByteReader(entry.Read.AsSpan(1)).Int64();
-        client.RefuseFrame(entry.Command != 0 ? ClientFrame.Command : ClientFrame.Ask, id, code, reason);
+        long id = wait.Command != 0 ? wait.Command : new ByteReader(wait.Read.AsSpan(1)).Int64();
+        client.RefuseFrame(wait.Command != 0 ? ClientFrame.Command : ClientFrame.Ask, id, code, reason);
     }
 }
