@@ -37,6 +37,12 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
 
     public ChangedKeys Changed { get; } = new(firstPosition);
 
+    public TurnMeter Meter
+    {
+        get => _rows.Meter;
+        set => _rows.Meter = value;
+    }
+
     public int Count => _rows.Count;
 
     public PrimitiveListing Listing => new(_rows, store: null);

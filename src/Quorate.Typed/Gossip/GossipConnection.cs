@@ -13,7 +13,6 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         IGatedClient
 {
     private const int MaxUnsent = 1 << 20;
-    private const int MaxFramesPerTurn = 256;
 
     /// <summary>The size limit of a value. A change to it must fit into one frame between members.</summary>
     private const int MaxValueBytes = 1 << 20;
@@ -31,9 +30,13 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     private int _buffered;
     private int _unhandled;
     private bool _isMetered;
+    private TurnMeter.Claim _claim;
 
-    /// <summary>Bytes of the entries that this turn has changed. A small request can rewrite a large entry.</summary>
-    private int _rewritten;
+    /// <summary>Gets or sets its place among the connections that the frontend serves.</summary>
+    internal LinkedListNode<GossipConnection>? Place { get; set; }
+
+    /// <summary>Gets its watches that wait for a change.</summary>
+    internal LinkedList<GossipWatch> Watches { get; } = [];
 
     public string Address { get; } = ClientAddress.Expand(ClientAddress.HostOf(own.RemoteAddress));
 
@@ -63,23 +66,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
-        int used = _rewritten = 0;
-        for (int left = MaxFramesPerTurn; !_isClosed && !_access.IsLoggingIn; left--)
-        {
-            if (left == 0 || _rewritten > Limits.MaxEntryBytes || connection.Unsent > MaxUnsent)
-            {
-                connection.Again();
-                break;
-            }
-            var frame = TypedFrames.Next(bytes[used..], out bool broken);
-            if (!_isHandshakeDone && new ByteReader(bytes[used..]).Int32() > ClientAccess.MaxLoginBytes)
-                broken = true;
-            if (frame.IsEmpty && !broken)
-                break;
-            used += 4 + frame.Length;
-            if (broken || !HandleFrame(connection, frame))
-                Close();
-        }
+        int used = HandleFrames(connection, bytes);
         _unhandled = bytes.Length - used;
         if (ChargeBuffers())
             Meter();
@@ -88,6 +75,34 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         if (_access.MustPause(bytes.Length - used))
             connection.Reading = false;
         connection.Flush();
+        return used;
+    }
+
+    /// <summary>Handles complete frames for one slice of the turn, and returns the bytes consumed.</summary>
+    private int HandleFrames(Connection connection, ReadOnlySpan<byte> bytes)
+    {
+        var meter = shares.Meter;
+        long began = meter.Total;
+        int used = 0;
+        while (!_isClosed && !_access.IsLoggingIn)
+        {
+            var frame = TypedFrames.Next(bytes[used..], out bool broken);
+            if (!_isHandshakeDone && new ByteReader(bytes[used..]).Int32() > ClientAccess.MaxLoginBytes)
+                broken = true;
+            if (frame.IsEmpty && !broken)
+                break;
+            if (meter.Total - began >= meter.Slice || connection.Unsent > MaxUnsent || !meter.MayStep(TurnActivity.Requests, ref _claim))
+            {
+                connection.Again();
+                break;
+            }
+            meter.Spend(Work.Request + frame.Length);
+            used += 4 + frame.Length;
+            if (broken || !HandleFrame(connection, frame))
+                Close();
+        }
+        meter.Spend(used > 0 ? Work.Send : 0);
+        meter.EndStep();
         return used;
     }
 
@@ -162,7 +177,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         if (refusal is null && kind == GossipFrame.Watch)
             return Watch(id, ref r);
         if (refusal is null && kind is GossipFrame.Write or GossipFrame.Remove)
-            _rewritten += Core!.State.Find(_key.Written).Length;
+            shares.Meter.Spend(Core!.State.Find(_key.Written).Length); // a small request can rewrite a large entry
         var answer = connection.Output;
         int start = Begin(answer, kind, id);
         int code = answer.Length;
@@ -172,10 +187,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
             answer.Text(refused.Reason);
         }
         else if (kind == GossipFrame.Inventory)
-        {
             Core!.State.Listing.Answer(r.Bytes(r.Remaining), _access.ReadablePrefixes, answer);
-            _rewritten += Limits.MaxEntryBytes / 4; // a short page can have visited many rows
-        }
         else if (
             !Groups!.Execute(
                 _group,
@@ -194,6 +206,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
             return false;
         }
         TypedFrames.End(answer, start);
+        shares.Meter.Spend(answer.Length - start);
         _access.AuditAnswered(request, answer.Written[code..]);
         return answer.Written[code] != (byte)AnswerCode.Busy; // disconnecting makes the client try another member
     }
@@ -213,15 +226,8 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         if (r.Failed)
             return false;
         CountWatches(1);
-        port.Begin(
-            new GossipWatch(
-                this,
-                id,
-                _key.Written[..ScopeBytes].ToArray(),
-                position,
-                Groups!.Now.Micros + Math.Clamp(millis, 0, MaxWaitMillis) * 1_000L
-            )
-        );
+        long until = Groups!.Now.Micros + Math.Clamp(millis, 0, MaxWaitMillis) * 1_000L;
+        port.Begin(new GossipWatch(this, id, until) { Scope = _key.Written[..ScopeBytes].ToArray(), Position = position });
         return true;
     }
 
@@ -240,7 +246,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         int start = Begin(own.Output, GossipFrame.Watch, id);
         own.Output.Byte((byte)AnswerCode.Done);
         write(own.Output);
-
+        shares.Meter.Spend((start == 0 ? Work.Send : Work.Request) + own.Output.Length - start); // the first answer causes the send
         Meter();
         TypedFrames.End(own.Output, start);
         own.Flush();

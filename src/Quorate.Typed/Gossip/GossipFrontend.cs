@@ -6,10 +6,9 @@ namespace Quorate.Typed.Gossip;
 /// <summary>The frontend for clients of gossip groups. It also serves them while the member has no quorum.</summary>
 internal sealed class GossipFrontend(Member member, AccessGate gate, ClientResources shares) : IFrontend
 {
-    private readonly List<GossipWatch> _watches = [];
+    private readonly List<GossipWatches> _watched = [];
     private readonly List<GossipConnection> _metered = [];
-    private readonly List<GossipConnection> _served = [];
-    private long _changes;
+    private readonly LinkedList<GossipConnection> _served = [];
     private long _groupChanges;
 
     public IConnectionOwner? Accept(Connection connection)
@@ -32,17 +31,21 @@ internal sealed class GossipFrontend(Member member, AccessGate gate, ClientResou
     {
         if (watch.TryAnswer(Groups!, Groups!.Now))
             return;
-        _watches.Add(watch);
-        NextWake = Math.Min(NextWake, watch.Deadline);
+        var core = watch.Client.Core!;
+        if (_watched.Find(group => group.Core == core) is not { } watches)
+            _watched.Add(watches = new(core, shares.Meter));
+        watches.Add(watch);
     }
 
     /// <summary>Keeps a connection until it closes or its group is deleted.</summary>
-    public void Serve(GossipConnection client) => _served.Add(client);
+    public void Serve(GossipConnection client) => client.Place = _served.AddLast(client);
 
     public void Forget(GossipConnection client)
     {
-        _served.Remove(client);
-        _watches.RemoveAll(w => w.Client == client);
+        if (client.Place is { } place)
+            _served.Remove(place);
+        while (client.Watches.First?.Value is { } watch)
+            watch.Registration.Group.Remove(watch);
     }
 
     /// <summary>Updates the memory charge of a connection in each turn, until its buffers are empty.</summary>
@@ -51,40 +54,43 @@ internal sealed class GossipFrontend(Member member, AccessGate gate, ClientResou
     public void Poll(Instant now)
     {
         _metered.RemoveAll(static client => !client.Recharge());
-        AnswerWatches(now);
-        if (Groups is not { } groups || groups.GroupChanges == _groupChanges)
+        if (Groups is not { } groups)
             return;
+        foreach (var watches in _watched)
+            watches.Poll(groups, now);
+        if (groups.GroupChanges != _groupChanges)
+            CloseClientsWithoutGroup();
         _groupChanges = groups.GroupChanges;
-        foreach (var client in _served.FindAll(static client => client.Core is null))
-            client.CloseWithoutGroup();
+        _watched.RemoveAll(static watches => watches.IsEmpty);
     }
 
-    /// <summary>Answers the watches that have changes or have timed out. All other requests are answered when they are read.</summary>
-    private void AnswerWatches(Instant now)
+    private void CloseClientsWithoutGroup()
     {
-        if (_watches.Count == 0)
-            NextWake = Instant.Never; // the last watch has left with its connection
-        if (_watches.Count == 0 || Groups is not { } groups || (groups.Changes == _changes && now.Micros < NextWake))
-            return;
-        _changes = groups.Changes;
-        long next = Instant.Never;
-        int waiting = 0;
-        for (int i = 0; i < _watches.Count; i++)
+        shares.Meter.Spend((long)Work.Lookup * _served.Count);
+        foreach (var client in _served.Where(static client => client.Core is null).ToArray())
         {
-            var watch = _watches[i];
-            if (watch.TryAnswer(groups, now))
-                continue;
-            _watches[waiting++] = watch;
-            next = Math.Min(next, watch.Deadline);
+            while (client.Watches.First?.Value is { } watch)
+            {
+                watch.Registration.Group.Remove(watch);
+                watch.TryAnswer(Groups!, Groups!.Now);
+            }
+            client.CloseWithoutGroup();
         }
-        _watches.RemoveRange(waiting, _watches.Count - waiting);
-        NextWake = next;
     }
 
     private GossipGroups? Groups => member.Groups?.Gossip as GossipGroups;
 
     /// <summary>Gets the earliest time at which a watch must be checked again.</summary>
-    public long NextWake { get; private set; } = Instant.Never;
+    public long NextWake
+    {
+        get
+        {
+            long wake = Instant.Never;
+            foreach (var watches in _watched)
+                wake = Math.Min(wake, watches.NextWake);
+            return wake;
+        }
+    }
 
     public void WindowOpened()
     {

@@ -21,7 +21,10 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     private bool _isStopped;
 
     public GossipGroups(Member member, ICatalog catalog)
-        : this(new MemberGossipHost(member, catalog), GossipLimits.Default) { }
+        : this(new MemberGossipHost(member, catalog), GossipLimits.Default) => Meter = member.Meter;
+
+    /// <summary>Gets the meter on which the replicas count their work.</summary>
+    public TurnMeter Meter { get; } = new();
 
     public Instant Now { get; private set; }
 
@@ -46,18 +49,6 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
 
     /// <summary>Gets how often the list of groups has changed.</summary>
     public long GroupChanges { get; private set; }
-
-    /// <summary>Gets a number that differs whenever a watched entry or a group has changed.</summary>
-    public long Changes
-    {
-        get
-        {
-            long changes = GroupChanges;
-            foreach (var group in _all)
-                changes = unchecked(changes + (group.Core?.State.Changed.End ?? 0));
-            return changes;
-        }
-    }
 
     public MemoryUse Memory
     {
@@ -257,8 +248,9 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     private void Review(IReadOnlyList<(string Name, uint Epoch)> present)
     {
         GroupChanges++;
+        var listed = present.ToHashSet();
         foreach (var group in _all)
-            if (!present.Contains((group.Name, group.Epoch)))
+            if (!listed.Contains((group.Name, group.Epoch)))
                 _groups.Remove(group.Name);
         foreach (var (name, epoch) in present)
             if (!_groups.ContainsKey(name))
@@ -289,7 +281,11 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         host.Seed.Fill(seed);
         ulong life = BitConverter.ToUInt64(seed[8..]);
         Mutants.Swap(Mutant.DotsOfOldRun, ref life, 1ul);
-        var core = new ConvergentCore(Dot.ReplicaOf(host.Self, life), BitConverter.ToUInt64(seed)) { Limits = limits };
+        var core = new ConvergentCore(Dot.ReplicaOf(host.Self, life), BitConverter.ToUInt64(seed))
+        {
+            Limits = limits,
+            State = { Meter = Meter },
+        };
         core.SetPeers(_peers);
         return core;
     }

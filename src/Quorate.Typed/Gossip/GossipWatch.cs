@@ -6,50 +6,62 @@ namespace Quorate.Typed.Gossip;
 /// A long poll for changes to one gossip primitive. Each request gets one response, so a slow client receives only the current state of an
 /// entry, and the member buffers nothing for it.
 /// </summary>
-/// <param name="scope">The prefix of all keys of the primitive.</param>
-/// <param name="position">The position up to which the client has seen all changes.</param>
-/// <param name="until">The monotonic time in microseconds at which an empty response shows that the member is still alive.</param>
-internal sealed class GossipWatch(GossipConnection client, long id, byte[] scope, long position, long until)
+internal sealed class GossipWatch : WaitingRequest
 {
     private const long BehindMicros = 100_000;
     private static readonly IComparer<byte[]> s_order = Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b));
 
-    private long _position = position;
+    private readonly long _id;
 
-    public GossipConnection Client => client;
+    /// <param name="until">The monotonic time in microseconds at which an empty response shows that the member is still alive.</param>
+    public GossipWatch(GossipConnection client, long id, long until) => (Client, _id, Deadline) = (client, id, until);
 
-    /// <summary>Gets the time at which the watch must be checked again even if nothing changes.</summary>
-    public long Deadline { get; private set; } = until;
+    public GossipConnection Client { get; }
+
+    /// <summary>Gets the prefix of all keys of the primitive.</summary>
+    public required byte[] Scope { get; init; }
+
+    /// <summary>Gets or sets the position up to which the client has seen all changes.</summary>
+    public required long Position { get; set; }
+
+    /// <summary>Gets or sets whether it had seen all changes when it began to wait, so that it can skip those of other primitives.</summary>
+    public bool IsCurrent { get; set; }
+
+    /// <summary>Gets or sets the lists that hold it while it waits.</summary>
+    public (GossipWatches Group, LinkedListNode<GossipWatch> InClient) Registration { get; set; }
 
     /// <summary>Answers the watch if possible. Returns false if it keeps waiting.</summary>
     public bool TryAnswer(GossipGroups groups, Instant now)
     {
-        if (client.Core is not { } core)
+        if (Client.Core is not { } core)
         {
-            client.Refuse(id);
+            Client.Refuse(_id);
             return true;
         }
-        if (client.IsBehind)
+        if (Client.IsBehind)
         {
             Deadline = now.Micros + BehindMicros;
             return false;
         }
         var changed = core.State.Changed;
-        bool isLost = !changed.Has(_position);
+        bool isLost = !changed.Has(Position);
         if (isLost)
         {
             changed.Begin();
-            _position = changed.End;
+            Position = changed.End;
         }
-        while (_position < changed.End && !changed[_position].StartsWith(scope))
-            _position++;
-        if (!isLost && _position == changed.End && now.Micros < Deadline)
+        while (Position < changed.End && !changed[Position].StartsWith(Scope))
+        {
+            groups.Meter.Spend(Work.Visit);
+            Position++;
+        }
+        if (!isLost && Position == changed.End && now.Micros < Deadline)
             return false;
         var answer = new ByteWriter(256);
         if (groups.TryRun(core, () => Write(core, isLost, answer)))
-            client.Answer(id, w => w.Bytes(answer.Written));
+            Client.Answer(_id, w => w.Bytes(answer.Written));
         else
-            client.Refuse(id);
+            Client.Refuse(_id);
         return true;
     }
 
@@ -62,15 +74,16 @@ internal sealed class GossipWatch(GossipConnection client, long id, byte[] scope
         int count = into.Length;
         into.Int32(0);
         var written = new SortedSet<byte[]>(s_order);
-        for (; _position < state.Changed.End && into.Length - start < core.Limits.AnswerBytes; _position++)
+        for (; Position < state.Changed.End && into.Length - start < core.Limits.AnswerBytes; Position++)
         {
-            var key = state.Changed[_position];
-            if (!key.StartsWith(scope) || !written.Add(key.ToArray()))
+            state.Meter.Spend(Work.Visit);
+            var key = state.Changed[Position];
+            if (!key.StartsWith(Scope) || !written.Add(key.ToArray()))
                 continue;
-            into.Sized(key[scope.Length..]);
+            into.Sized(key[Scope.Length..]);
             GossipRequests.WriteSiblings(state.Find(key), core.Limits, into);
         }
         into.PatchInt32(count, written.Count);
-        into.PatchInt64(start, _position);
+        into.PatchInt64(start, Position);
     }
 }
