@@ -83,6 +83,11 @@ internal sealed class Listener(MessageClient client, Topic topic)
     public MessageClient Client => client;
     public Topic Topic => topic;
 
+    // Its places in the indexes of TopicListeners.
+    public int TopicIndex { get; set; }
+    public ulong Peer { get; set; }
+    public LinkedListNode<Listener>? IdlePlace { get; set; }
+
     /// <summary>Gets the id of the client's pending query for messages, or 0 while it is processing the last batch.</summary>
     public long PendingQuery { get; private set; }
 
@@ -90,7 +95,7 @@ internal sealed class Listener(MessageClient client, Topic topic)
 
     public bool IsIdle => PendingQuery != 0 && _queue.Count == 0;
 
-    /// <summary>Gets or sets a value indicating whether it is flushed at the end of the turn.</summary>
+    /// <summary>Gets or sets a value indicating whether it waits to be flushed.</summary>
     public bool NeedsFlush { get; set; }
 
     public bool HasQueue => _queue.Count > 0;
@@ -98,7 +103,7 @@ internal sealed class Listener(MessageClient client, Topic topic)
     public long Bytes { get; private set; }
 
     /// <summary>Gets the requests that were delivered to the client and await its reply.</summary>
-    public List<ulong> Tickets { get; } = [];
+    public SortedSet<ulong> Tickets { get; } = [];
 
     public bool IsGone { get; set; }
 

@@ -95,6 +95,7 @@ internal sealed partial class Messenger
             _unicasts.Add(request.Number, request);
             _deadlines.Add((request.Until, request.Number));
         }
+        Meter.Spend(Work.Change + request.Value.Length);
         var before = request.At;
         request.At = MemberOf(request);
         bool isSame = request.To > byte.MaxValue && request.At == before; // this client was not there
@@ -113,7 +114,7 @@ internal sealed partial class Messenger
             return topic?.Next(_self) ?? ReplicaId.None;
         var at =
             request.To <= byte.MaxValue ? new ReplicaId((byte)request.To)
-            : topic?.NextLocal(request.To) is not null ? _self
+            : topic?.LocalListeners.HasPeer(request.To) == true ? _self
             : _routes.MemberOf(request.To);
         return at == _self || _others.Exists(o => o.Id == at) ? at : ReplicaId.None;
     }
@@ -154,7 +155,7 @@ internal sealed partial class Messenger
     private void TakeOne(in DirectMessage message)
     {
         var (from, number, to, key, until, time, value) = message;
-        if (_topics.Find(key)?.NextLocal(to) is not { } listener)
+        if (_topics.Find(key)?.LocalListeners.Next(to, Meter) is not { } listener)
         {
             SendResult(from, number, MessageOutcome.Nobody, default);
             return;

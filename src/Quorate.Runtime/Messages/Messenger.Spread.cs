@@ -6,9 +6,17 @@ namespace Quorate.Runtime.Messages;
 /// <summary>Sends messages to all members over broadcast trees (src/Quorate.Protocols/Broadcast).</summary>
 internal sealed partial class Messenger
 {
+    /// <summary>The memory for messages of other members that wait for the meter. Beyond it, the oldest are lost and counted.</summary>
+    private const long MaxArrivedBytes = 16L * 1024 * 1024;
+
+    /// <summary>The memory of such a message without its payload.</summary>
+    private const int ArrivalBytes = 128;
+
+    private readonly Queue<TreeDelivery> _arrived = new();
     private readonly TreeCore _tree = new(new TreeOptions());
     private readonly TreeOutbox _treeOutbox = new();
     private readonly ByteWriter _encoded = new(1024);
+    private long _arrivedBytes;
 
     private MessageId Broadcast(Topic? topic, byte[] message, int start)
     {
@@ -46,12 +54,40 @@ internal sealed partial class Messenger
                 _tree.Unsent(_now, to, message, _treeOutbox);
         }
         foreach (var delivery in _treeOutbox.Deliveries)
-            Deliver(delivery);
+            AddArrival(delivery);
+        while (_arrived.Count > 0 && MayStep())
+            DeliverNextArrival();
         while (_order.TryRelease(_now, out var direct))
             TakeOne(direct);
         _treeOutbox.Clear();
         if (_encoded.Capacity > 64 * 1024)
             _encoded.Release();
+    }
+
+    private void AddArrival(in TreeDelivery delivery)
+    {
+        _arrived.Enqueue(delivery);
+        _arrivedBytes += ArrivalBytes + delivery.Payload.Length;
+        while (_arrivedBytes > Math.Clamp(QueueBudget, MaxClientBytes, MaxArrivedBytes))
+        {
+            TakeArrival(); // its listeners see the gap in the numbers of the topic
+            Lost++;
+        }
+    }
+
+    private TreeDelivery TakeArrival()
+    {
+        var delivery = _arrived.Dequeue();
+        _arrivedBytes -= ArrivalBytes + delivery.Payload.Length;
+        return delivery;
+    }
+
+    private void DeliverNextArrival()
+    {
+        if (_arrived.Count == 0)
+            return;
+        Meter.Spend(Work.Lookup);
+        Deliver(TakeArrival());
     }
 
     private bool TrySendTreeMessage(ReplicaId to)

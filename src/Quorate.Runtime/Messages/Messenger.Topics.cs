@@ -60,6 +60,14 @@ internal sealed partial class Messenger
         Flush(listener);
     }
 
+    /// <summary>Lets messages for a client's peer id reach the subscriptions that it began before it had one.</summary>
+    public void OnPeerAnnounced(MessageClient client)
+    {
+        Meter.Spend((long)Work.Lookup * client.Listeners.Count);
+        foreach (var listener in client.Listeners.Values)
+            listener.Topic.LocalListeners.IndexByPeer(listener);
+    }
+
     /// <summary>Ends a subscription.</summary>
     public void Leave(MessageClient client, long query, ulong number)
     {
@@ -117,6 +125,7 @@ internal sealed partial class Messenger
 
     private void Detach(Listener listener)
     {
+        Meter.Spend(Work.Change);
         listener.IsGone = true;
         listener.Topic.LocalListeners.Remove(listener);
         Changed(listener.Topic);

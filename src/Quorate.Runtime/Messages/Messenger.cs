@@ -18,9 +18,6 @@ internal sealed partial class Messenger
     /// <summary>The memory of a message that is being sent, without its value and with the longest topic.</summary>
     private const int SendingBytes = 1536;
 
-    /// <summary>Bytes for listeners that one turn writes, so that heartbeats leave in time.</summary>
-    private const long TurnBytes = 8L * 1024 * 1024;
-
     /// <summary>How long publishers wait for a slow member. After that, it misses the messages that do not fit.</summary>
     private const long SlowPeerTimeoutMicros = 200_000;
 
@@ -28,10 +25,13 @@ internal sealed partial class Messenger
     private readonly ReplicaId _self;
     private readonly bool _checks;
     private readonly Queue<OutgoingMessage> _outgoing = new();
-    private readonly List<Listener> _toFlush = [];
+    private readonly Queue<Listener> _toFlush = new();
     private Instant _now;
     private long _queued;
-    private long _written;
+    private TurnMeter.Claim _claim;
+
+    /// <summary>Whether the meter has stopped this turn's work.</summary>
+    private bool _isPostponed;
 
     /// <summary>The memory of client messages that are not forwarded or answered yet.</summary>
     private long _sending;
@@ -48,6 +48,8 @@ internal sealed partial class Messenger
         _tree.Start(now, self, life, _treeOutbox);
     }
 
+    public TurnMeter Meter { get; set; } = new();
+
     /// <summary>The share of the member's memory for messages that wait for listeners.</summary>
     public long QueueBudget { get; set; } = MaxQueuedBytes;
 
@@ -61,7 +63,7 @@ internal sealed partial class Messenger
     {
         get
         {
-            if (_treeOutbox.Messages.Count > 0 || (_outgoing.Count > 0 && _written >= TurnBytes))
+            if (_treeOutbox.Messages.Count > 0 || _isPostponed)
                 return 0;
             long wake = Math.Min(Math.Min(NextTopics, NextExpiry), _tree.NextWake);
             if (_outgoing.Count > 0)
@@ -87,9 +89,11 @@ internal sealed partial class Messenger
     public void Poll(Instant now)
     {
         _now = now;
-        _written = 0;
-        while (_written < TurnBytes && _outgoing.TryPeek(out var next) && MaySend())
+        _isPostponed = false;
+        FlushListeners(); // first, so that a listener that keeps reading loses no message
+        while (_outgoing.TryPeek(out var next) && MaySend() && MayStep())
         {
+            DeliverNextArrival();
             _outgoing.Dequeue();
             Passed++;
             if (next.Unicast is { } one)
@@ -103,9 +107,24 @@ internal sealed partial class Messenger
         SendReports();
         if (_checks)
             _tree.CheckInvariants();
-        for (int i = 0; i < _toFlush.Count; i++)
-            Flush(_toFlush[i]); // flushing one listener may add others
-        _toFlush.Clear();
+        FlushListeners();
+        Meter.EndStep();
+    }
+
+    private bool MayStep()
+    {
+        _isPostponed |= !Meter.MayStep(TurnActivity.CatchingUp, ref _claim);
+        return !_isPostponed;
+    }
+
+    private void FlushListeners()
+    {
+        while (_toFlush.Count > 0 && MayStep())
+        {
+            var listener = _toFlush.Dequeue();
+            listener.NeedsFlush = false;
+            Flush(listener);
+        }
     }
 
     /// <summary>Resumes delivery to a client that can take output again.</summary>
@@ -168,6 +187,7 @@ internal sealed partial class Messenger
 
     private void Forward(in OutgoingMessage message)
     {
+        Meter.Spend(Work.Lookup + message.Message.Length);
         Release(message.Client, message.Value.Length);
         var topic = _topics.Find(new TopicKey(TopicRole.Subscriber, message.Topic));
         var name = IsWantedElsewhere(topic) ? Broadcast(topic, message.Message, message.Start) : default;
@@ -192,14 +212,14 @@ internal sealed partial class Messenger
             DropOldest(listener);
         listener.Add(message);
         _queued += bytes;
-        _written += bytes;
+        Meter.Spend(Work.Visit);
         // One message for each of thousands of listeners that take none would exceed any budget.
         if (_queued > 2 * budget && listener.PendingQuery == 0)
             DropOldest(listener);
         if (listener.NeedsFlush)
             return;
         listener.NeedsFlush = true;
-        _toFlush.Add(listener);
+        _toFlush.Enqueue(listener);
     }
 
     private void DropOldest(Listener listener)
@@ -213,12 +233,14 @@ internal sealed partial class Messenger
 
     private void Flush(Listener listener)
     {
-        listener.NeedsFlush = false;
+        Meter.Spend(Work.Lookup);
         if (listener.IsGone)
             return;
         long before = listener.Bytes;
         listener.TryFlush(this);
         _queued -= before - listener.Bytes;
+        if (listener is { IsIdle: true, IsGone: false })
+            listener.Topic.LocalListeners.OnIdle(listener);
     }
 
     /// <summary>A client's message that waits to be forwarded.</summary>

@@ -11,10 +11,9 @@ internal sealed class Topic(TopicKey key)
     private readonly List<(ReplicaId Member, int Count)> _others = []; // by their ids
     private readonly List<(ReplicaId Source, ulong Life, long Last)> _lastReceived = [];
     private uint _turn;
-    private uint _turnHere;
 
     public TopicKey Key => key;
-    public List<Listener> LocalListeners { get; } = [];
+    public TopicListeners LocalListeners { get; } = new();
 
     public int TableIndex { get; set; }
 
@@ -79,29 +78,6 @@ internal sealed class Topic(TopicKey key)
                 return member;
         }
         return null;
-    }
-
-    /// <summary>
-    /// Chooses the next local listener, preferring an idle one. Returns <see langword="null"/> if the requested client has none.
-    /// </summary>
-    public Listener? NextLocal(ulong client)
-    {
-        Listener? next = null;
-        uint first = _turnHere;
-        for (int i = 0; i < LocalListeners.Count; i++)
-        {
-            var listener = LocalListeners[(int)((first + i) % LocalListeners.Count)];
-            if (client > byte.MaxValue && listener.Client.Connection.Peer != client)
-                continue;
-            if (next is null || listener.IsIdle)
-            {
-                next = listener;
-                _turnHere = (uint)((first + i + 1) % LocalListeners.Count);
-            }
-            if (next.IsIdle)
-                break;
-        }
-        return next;
     }
 }
 

@@ -56,10 +56,18 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
             client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, NotRelayed);
             return true;
         }
-        _state ??= new MessageClient(this);
+        _state ??= Attach(messenger);
         return operation is MessageOperation.Take or MessageOperation.Leave
             ? HandleSubscription(messenger, id, operation, name, ref r)
             : HandleSend(messenger, id, operation, Encoding.UTF8.GetString(name), ref r);
+    }
+
+    private MessageClient Attach(Messenger messenger)
+    {
+        var state = new MessageClient(this);
+        messenger.Meter = client.Shares.Meter;
+        presence.OnAnnounced = () => messenger.OnPeerAnnounced(state);
+        return state;
     }
 
     private bool HandleSubscription(Messenger messenger, long id, MessageOperation operation, ReadOnlySpan<byte> topic, ref ByteReader r)

@@ -25,6 +25,14 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
     /// <summary>Gets a value indicating whether the client has too much unread output to be sent more.</summary>
     public bool IsFull => !client.AcceptsFrames;
 
+    public TurnMeter Meter => client.Shares.Meter;
+
+    /// <summary>Gets or sets its place in <see cref="PeerWatchers"/>, or null if it does not wait.</summary>
+    public LinkedListNode<ConnectionPresence>? Place { get; set; }
+
+    /// <summary>Gets or sets what is called when the client has announced its <see cref="PeerId"/>.</summary>
+    public Action? OnAnnounced { get; set; }
+
     /// <summary>Handles a request. The reader is positioned after the primitive kind.</summary>
     /// <returns><see langword="false"/> if the request cannot be decoded.</returns>
     public bool Handle(long id, ref ByteReader r)
@@ -86,6 +94,7 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
             return false;
         PeerId = peer;
         _connectedAs = connection;
+        OnAnnounced?.Invoke();
         client.Frontend.Cluster.Peers!.Connect(
             peer,
             connection,
@@ -138,19 +147,19 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
 
     private bool TryWritePeers(long id, ulong table, long version)
     {
+        Meter.Spend(Work.Lookup);
+        var changes = client.Frontend.PeerWatchers.ChangesSince(table, version);
+        if (changes.IsEmpty)
+            return false;
         int start = client.BeginReply(id);
-        bool hasChanged = client.Frontend.Cluster.Peers!.TryWrite(table, version, client.Out);
-        if (hasChanged)
-            client.EndFrame(start);
-        else
-            client.Out.Length = start;
-        return hasChanged;
+        client.Out.Bytes(changes);
+        client.EndFrame(start);
+        return true;
     }
 
     public void Close()
     {
-        if (_queries.Count > 0)
-            client.Frontend.PeerWatchers.Remove(this);
+        client.Frontend.PeerWatchers.Remove(this);
         if (PeerId != 0)
             client.Frontend.Cluster.Peers?.Disconnect(PeerId, _connectedAs, leaves: client.IsEndingSession);
     }
