@@ -132,7 +132,11 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
         }
     }
 
-    private bool Matches(string? text) => text is not null && _search.Matches(text);
+    private bool Matches(string? text)
+    {
+        store.Meter.Spend(Work.Lookup + 4L * (text?.Length ?? 0)); // it is decoded, converted and searched
+        return text is not null && _search.Matches(text);
+    }
 
     private static LockRecord DescribeLock(Rows rows)
     {

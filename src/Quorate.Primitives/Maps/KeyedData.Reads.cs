@@ -110,6 +110,7 @@ internal sealed partial class KeyedData
                 break;
             }
             work += BrowseQuery.RowWork + row.Key.Length;
+            rows.Applied.Meter.Spend(row.Key.Length);
             if (row.Key.IndexOf(query.Contains) < 0)
                 continue;
             new BrowsedRow(

@@ -296,6 +296,7 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
 
     private void Send(int start)
     {
+        shares.Meter.Spend(Work.Request + 2L * (own.Output.Length - start)); // the response is encoded, and then sent
         TypedFrames.End(own.Output, start);
         own.Flush();
     }
