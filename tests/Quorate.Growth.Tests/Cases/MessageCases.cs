@@ -14,12 +14,15 @@ internal static class MessageCases
 
     public static IEnumerable<GrowthCase> All =>
         [
-            Of(Messages, "publish", "subscribers x messages", static t => Publish(t, t.N, t.N)) with
+            Of(Messages, "publish", "subscribers x messages", PublishToBusy) with
             {
                 Size = 50,
             },
-            Of(Messages, "publish", "subscribers of one message", static t => Publish(t, 4 * t.N, 1)),
-            Of(Messages, "publish", "subscribers x messages from another member", static t => Publish(t, t.N, t.N)) with
+            Of(Messages, "publish", "subscribers of one message", PublishToWaiting) with
+            {
+                Size = 800,
+            },
+            Of(Messages, "publish", "subscribers x messages from another member", PublishToBusy) with
             {
                 Size = 50,
                 Members = 3,
@@ -68,15 +71,23 @@ internal static class MessageCases
                     Receive(client, role, left, onTicket);
             });
 
-    private static void Publish(Trial t, int subscribers, int messages)
+    private static void PublishToWaiting(Trial t)
     {
-        var publisher = t.Prepare(1, _ => new TypedClient(t.Cluster, t.Cluster.Members.Count > 1 ? t.Cluster.Follower : t.Cluster.Leader))[
-            0
-        ];
-        Subscribers(t, subscribers).ForEach(client => Receive(client, TopicRole.Subscriber, messages));
-        t.Measure((subscribers + 1) * messages, () =>
-            Times(messages, _ => publisher.Ask(Messages, "p", MessageOperation.Publish, Payload))
-        );
+        Subscribers(t, t.N).ForEach(static client => Receive(client, TopicRole.Subscriber, 1));
+        t.Measure(t.N, () => t.Ask(MessageOperation.Publish, Payload));
+    }
+
+    /// <summary>The subscribers take their messages at the end, so that the sizes of their batches do not depend on the budget.</summary>
+    private static void PublishToBusy(Trial t)
+    {
+        var publisher = new TypedClient(t.Cluster, t.Cluster.Members.Count > 1 ? t.Cluster.Follower : t.Cluster.Leader);
+        var subscribers = Subscribers(t, t.N);
+        t.Measure(t.N + t.N * t.N, () =>
+        {
+            t.Prepare(_ => publisher.Ask(Messages, "p", MessageOperation.Publish, Payload));
+            t.Cluster.Settle();
+            subscribers.ForEach(client => Receive(client, TopicRole.Subscriber, t.N));
+        });
     }
 
     private static void AssertTaken(Call call) => Assert.Equal(MessageOutcome.Taken, (MessageOutcome)call.Body[0]);
