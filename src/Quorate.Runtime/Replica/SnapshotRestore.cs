@@ -9,7 +9,7 @@ namespace Quorate.Runtime.Replica;
 internal sealed class SnapshotRestore
 {
     /// <summary>The work of reading, checking and decoding a byte of a snapshot.</summary>
-    private const int WorkPerByte = 4;
+    public const int WorkPerByte = 4;
 
     private readonly IReplicaState _state;
     private readonly SnapshotReader _reader;

@@ -31,6 +31,7 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         CloseMicros = 1_000_000;
     public const int LongestTimeoutMillis = 20_000;
     private const int StepWorkPerEntryByte = 24;
+    private const int RestoredSliceWork = SnapshotRestore.WorkPerByte * LogCompactor.SliceBytes;
     private const int PeerPort = 7101,
         ClientPort = 2181;
     private readonly IMemberWorld _world;
@@ -91,7 +92,7 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public long TurnWork { get; init; } = Limits.TurnWork;
 
     /// <summary>Gets the most work of one step. It replaces <see cref="Limits.StepWork"/>, because entries are small.</summary>
-    public long StepWork => Math.Min(Limits.StepWork, StepWorkPerEntryByte * (long)EntryBytes);
+    public long StepWork => Math.Min(Limits.StepWork, StepWorkPerEntryByte * (long)EntryBytes + RestoredSliceWork);
 
     public SimNetwork Network { get; }
 

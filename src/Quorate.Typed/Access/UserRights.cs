@@ -22,10 +22,12 @@ internal enum Right : byte
 internal sealed class UserRights
 {
     private readonly (byte[] Prefix, Right Right)[] _granted;
+    private readonly PrefixRights _index;
 
     public UserRights(IEnumerable<(byte[] Prefix, Right Right)> given)
     {
         _granted = [.. given.Select(static g => g.Prefix.Length == 0 ? (g.Prefix, g.Right | ImpliedOnAllNames(g.Right)) : g)];
+        _index = new PrefixRights(_granted);
         WritesSomething = Array.Exists(_granted, static g => Has(g.Right, Right.Write));
         UsesSomeData = Array.Exists(_granted, static g => Has(g.Right, Right.Read | Right.Write));
         WritesUnreadNames = Array.Exists(_granted, g => Has(g.Right, Right.Write) && !Allows(Right.Read, g.Prefix));
@@ -33,12 +35,7 @@ internal sealed class UserRights
         LockPrefixes = PrefixesWith(Right.Read | Right.Hold);
 
         byte[][] PrefixesWith(Right anyOf) =>
-            [
-                .. _granted
-                    .Where(g => Has(g.Right, anyOf))
-                    .Select(static g => g.Prefix)
-                    .Order(Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b))),
-            ];
+            [.. _granted.Where(g => Has(g.Right, anyOf)).Select(static g => g.Prefix).Order(PrefixRights.Order)];
     }
 
     public static UserRights None { get; } = new([]);
@@ -60,10 +57,10 @@ internal sealed class UserRights
     public bool WritesUnreadNames { get; }
 
     /// <summary>Checks whether the user has at least one of the specified permissions on a name.</summary>
-    public bool Allows(Right anyOf, ReadOnlySpan<byte> name) => Has(Of(name), anyOf);
+    public bool Allows(Right anyOf, ReadOnlySpan<byte> name) => Has(_index.Of(name), anyOf);
 
     /// <summary>Checks whether these permissions allow everything that <paramref name="other"/> allows.</summary>
-    public bool Includes(UserRights other) => Array.TrueForAll(other._granted, g => (Of(g.Prefix) & g.Right) == g.Right);
+    public bool Includes(UserRights other) => Array.TrueForAll(other._granted, g => (_index.Of(g.Prefix) & g.Right) == g.Right);
 
     /// <summary>A writer of all names manages all groups, as in earlier releases, but that does not make it an administrator.</summary>
     private static Right ImpliedOnAllNames(Right given) =>
@@ -72,13 +69,4 @@ internal sealed class UserRights
         : Right.None;
 
     private static bool Has(Right rights, Right anyOf) => (rights & anyOf) != 0;
-
-    private Right Of(ReadOnlySpan<byte> name)
-    {
-        var all = Right.None;
-        foreach (var (prefix, right) in _granted)
-            if (name.StartsWith(prefix))
-                all |= right;
-        return all;
-    }
 }
