@@ -1,6 +1,5 @@
 using Quorate.Primitives.Tree;
 using Quorate.Runtime.Frontends;
-using Quorate.Runtime.Memory;
 
 namespace Quorate.ZooKeeper;
 
