@@ -1,5 +1,4 @@
 using Quorate.Primitives.Transactions;
-using Quorate.Primitives.Tree;
 using Quorate.Wire;
 
 namespace Quorate.Primitives;
@@ -102,12 +101,10 @@ internal sealed partial class RowStore
 
     /// <summary>Returns a number that changes with the holders of a row lock, or 0 if there is no lock.</summary>
     /// <param name="key">The full key of a locked row, or of a reservation.</param>
-    public long LockOf(ReadOnlySpan<byte> key)
-    {
-        if (!key.StartsWith(RowKeys.Reservations))
-            return LockVersionOf(key);
-        return _rows.Find(key) is not 0 and var reservation ? _rows[reservation].Created : 0;
-    }
+    public long LockOf(ReadOnlySpan<byte> key) =>
+        !key.StartsWith(RowKeys.Reservations) ? LockVersionOf(key)
+        : _rows.Find(key) is not 0 and var reservation ? _rows[reservation].Created
+        : 0;
 
     public ILockWatcher? LockWatcher { get; set; }
 
@@ -165,16 +162,7 @@ internal sealed partial class RowStore
     /// <summary>Gets the sum of the fingerprints of all rows, which is 0 for an empty store.</summary>
     internal ulong Digest => _digest;
 
-    private ulong FingerprintOf(int row)
-    {
-        ref var r = ref _rows[row];
-        ulong h = Hash64.Mix(r.Hash, (ulong)r.Version);
-        h = Hash64.Mix(h, (ulong)r.Created);
-        h = Hash64.Mix(h, (ulong)r.Owner);
-        if (r.ExpiresAt != 0)
-            h = Hash64.Mix(Hash64.Mix(h, (ulong)r.ExpiresAt), (ulong)r.Ttl);
-        return Hash64.Of(_rows.Value(row), Hash64.Mix(h, (ulong)(r.Flags & RowFlags.NotifiesOnEnd)));
-    }
+    private ulong FingerprintOf(int row) => RowFingerprint.Of(_rows[row], _rows.Value(row));
 }
 
 /// <summary>Receives notifications of applied row changes.</summary>

@@ -167,7 +167,7 @@ internal sealed partial class Messenger
             _pendingReplies.Add(ticket, new PendingReply(from, number, listener, until));
             _deadlines.Add((until, ticket));
         }
-        Add(listener, new QueuedMessage(value, time, ticket));
+        _queues.Add(listener, new QueuedMessage(value, time, ticket));
         if (ticket == 0)
             SendResult(from, number, MessageOutcome.Taken, default);
     }

@@ -6,17 +6,10 @@ namespace Quorate.Runtime.Messages;
 /// <summary>Sends messages to all members over broadcast trees (src/Quorate.Protocols/Broadcast).</summary>
 internal sealed partial class Messenger
 {
-    /// <summary>The memory for messages of other members that wait for the meter. Beyond it, the oldest are lost and counted.</summary>
-    private const long MaxArrivedBytes = 16L * 1024 * 1024;
-
-    /// <summary>The memory of such a message without its payload.</summary>
-    private const int ArrivalBytes = 128;
-
-    private readonly Queue<TreeDelivery> _arrived = new();
+    private readonly ArrivedMessages _arrived = new();
     private readonly TreeCore _tree = new(new TreeOptions());
     private readonly TreeOutbox _treeOutbox = new();
     private readonly ByteWriter _encoded = new(1024);
-    private long _arrivedBytes;
 
     private MessageId Broadcast(Topic? topic, byte[] message, int start)
     {
@@ -54,8 +47,8 @@ internal sealed partial class Messenger
                 _tree.Unsent(_now, to, message, _treeOutbox);
         }
         foreach (var delivery in _treeOutbox.Deliveries)
-            AddArrival(delivery);
-        while (_arrived.Count > 0 && MayStep())
+            Lost += _arrived.Add(delivery, QueueBudget);
+        while (!_arrived.IsEmpty && MayStep())
             DeliverNextArrival();
         while (_order.TryRelease(_now, out var direct))
             TakeOne(direct);
@@ -64,30 +57,12 @@ internal sealed partial class Messenger
             _encoded.Release();
     }
 
-    private void AddArrival(in TreeDelivery delivery)
-    {
-        _arrived.Enqueue(delivery);
-        _arrivedBytes += ArrivalBytes + delivery.Payload.Length;
-        while (_arrivedBytes > Math.Clamp(QueueBudget, MaxClientBytes, MaxArrivedBytes))
-        {
-            TakeArrival(); // its listeners see the gap in the numbers of the topic
-            Lost++;
-        }
-    }
-
-    private TreeDelivery TakeArrival()
-    {
-        var delivery = _arrived.Dequeue();
-        _arrivedBytes -= ArrivalBytes + delivery.Payload.Length;
-        return delivery;
-    }
-
     private void DeliverNextArrival()
     {
-        if (_arrived.Count == 0)
+        if (_arrived.IsEmpty)
             return;
         Meter.Spend(Work.Lookup);
-        Deliver(TakeArrival());
+        Deliver(_arrived.Take());
     }
 
     private bool TrySendTreeMessage(ReplicaId to)
@@ -110,6 +85,6 @@ internal sealed partial class Messenger
             return;
         long missed = message.Number == 0 ? 0 : topic.MissedBefore(delivery.Source, delivery.Incarnation, message.Number);
         var name = new MessageId(delivery.Source.Value, delivery.Incarnation, delivery.Number);
-        Deliver(topic, new QueuedMessage(delivery.Payload[message.Start..], message.Time, Missed: missed, Name: name));
+        _queues.Add(topic, new QueuedMessage(delivery.Payload[message.Start..], message.Time, Missed: missed, Name: name));
     }
 }

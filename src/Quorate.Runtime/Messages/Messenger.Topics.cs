@@ -57,7 +57,7 @@ internal sealed partial class Messenger
             return;
         }
         listener.Ask(query, wanted.MaxMessages);
-        Flush(listener);
+        _queues.Flush(listener);
     }
 
     /// <summary>Lets messages for a client's peer id reach the subscriptions that it began before it had one.</summary>
@@ -135,8 +135,7 @@ internal sealed partial class Messenger
     {
         while (listener.HasQueue)
         {
-            var unread = listener.Take();
-            _queued -= unread.Value.Length;
+            var unread = _queues.TakeUnread(listener);
             var end = MessageOutcome.Nobody; // another listener may answer it
             Mutants.Swap(Mutant.MessageUnseenLost, ref end, MessageOutcome.Gone);
             if (unread.Ticket != 0)

@@ -12,9 +12,6 @@ internal sealed partial class Messenger
     /// <summary>The limit of a client's pending bytes. A client that observes <see cref="MessageLimits"/> never reaches it.</summary>
     private const long MaxClientBytes = 4L * (MessageLimits.OpenBytes + MessageLimits.MaxBytes);
 
-    /// <summary>The limit of queued bytes for all listeners. Beyond it, listeners with a backlog lose messages.</summary>
-    private const long MaxQueuedBytes = 256L * 1024 * 1024;
-
     /// <summary>The memory of a message that is being sent, without its value and with the longest topic.</summary>
     private const int SendingBytes = 1536;
 
@@ -25,9 +22,8 @@ internal sealed partial class Messenger
     private readonly ReplicaId _self;
     private readonly bool _checks;
     private readonly Queue<OutgoingMessage> _outgoing = new();
-    private readonly Queue<Listener> _toFlush = new();
+    private readonly ListenerQueues _queues;
     private Instant _now;
-    private long _queued;
     private TurnMeter.Claim _claim;
 
     /// <summary>Whether the meter has stopped this turn's work.</summary>
@@ -45,13 +41,14 @@ internal sealed partial class Messenger
         _routes = routes;
         _self = self;
         _checks = checks;
+        _queues = new(this, OnDropped);
         _tree.Start(now, self, life, _treeOutbox);
     }
 
     public TurnMeter Meter { get; set; } = new();
 
     /// <summary>The share of the member's memory for messages that wait for listeners.</summary>
-    public long QueueBudget { get; set; } = MaxQueuedBytes;
+    public long QueueBudget { get; set; } = ListenerQueues.MaxBytes;
 
     /// <summary>Gets the number of client messages that were forwarded since the start.</summary>
     public long Passed { get; private set; }
@@ -119,19 +116,15 @@ internal sealed partial class Messenger
 
     private void FlushListeners()
     {
-        while (_toFlush.Count > 0 && MayStep())
-        {
-            var listener = _toFlush.Dequeue();
-            listener.NeedsFlush = false;
-            Flush(listener);
-        }
+        while (_queues.NeedsFlush && MayStep())
+            _queues.FlushNext();
     }
 
     /// <summary>Resumes delivery to a client that can take output again.</summary>
     public void Resume(MessageClient client)
     {
         foreach (var listener in client.Listeners.Values)
-            Flush(listener);
+            _queues.Flush(listener);
     }
 
     /// <summary>Removes a client that has disconnected.</summary>
@@ -194,53 +187,15 @@ internal sealed partial class Messenger
         if (name != default)
             topic?.LastBroadcast = (name, _now.Micros);
         if (topic is not null)
-            Deliver(topic, new QueuedMessage(message.Value, _now.WallMillis, Name: name));
+            _queues.Add(topic, new QueuedMessage(message.Value, _now.WallMillis, Name: name));
         message.Client.Answer(message.Query);
     }
 
-    private void Deliver(Topic topic, in QueuedMessage message)
+    private void OnDropped(QueuedMessage lost)
     {
-        foreach (var listener in topic.LocalListeners)
-            Add(listener, message);
-    }
-
-    private void Add(Listener listener, in QueuedMessage message)
-    {
-        int bytes = message.Value.Length;
-        long budget = Math.Min(QueueBudget, MaxQueuedBytes);
-        while (!listener.HasCapacityFor(bytes) || (_queued + bytes > budget && listener.HasQueue))
-            DropOldest(listener);
-        listener.Add(message);
-        _queued += bytes;
-        Meter.Spend(Work.Visit);
-        // One message for each of thousands of listeners that take none would exceed any budget.
-        if (_queued > 2 * budget && listener.PendingQuery == 0)
-            DropOldest(listener);
-        if (listener.NeedsFlush)
-            return;
-        listener.NeedsFlush = true;
-        _toFlush.Enqueue(listener);
-    }
-
-    private void DropOldest(Listener listener)
-    {
-        var lost = listener.Drop();
-        _queued -= lost.Value.Length;
         Lost++;
         if (lost.Ticket != 0)
             CompleteReply(lost.Ticket, MessageOutcome.Crowded, default);
-    }
-
-    private void Flush(Listener listener)
-    {
-        Meter.Spend(Work.Lookup);
-        if (listener.IsGone)
-            return;
-        long before = listener.Bytes;
-        listener.TryFlush(this);
-        _queued -= before - listener.Bytes;
-        if (listener is { IsIdle: true, IsGone: false })
-            listener.Topic.LocalListeners.OnIdle(listener);
     }
 
     /// <summary>A client's message that waits to be forwarded.</summary>
