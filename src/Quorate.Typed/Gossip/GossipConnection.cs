@@ -383,6 +383,8 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         _access.Leave();
     }
 
+    internal string Group => _group;
+
     internal ConvergentCore? Core => Groups?.Find(_group);
 
     private GossipGroups? Groups => member.Groups?.Gossip as GossipGroups;

@@ -33,7 +33,7 @@ internal sealed class GossipFrontend(Member member, AccessGate gate, ClientResou
             return;
         var core = watch.Client.Core!;
         if (_watched.Find(group => group.Core == core) is not { } watches)
-            _watched.Add(watches = new(core, shares.Meter));
+            _watched.Add(watches = new(watch.Client.Group, core, shares.Meter));
         watches.Add(watch);
     }
 

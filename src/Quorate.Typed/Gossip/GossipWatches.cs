@@ -3,7 +3,7 @@ using Quorate.Primitives.Convergent;
 namespace Quorate.Typed.Gossip;
 
 /// <summary>Holds the waiting watches of one gossip group by primitive, and passes each change through that index once.</summary>
-internal sealed class GossipWatches(ConvergentCore core, TurnMeter meter)
+internal sealed class GossipWatches(string group, ConvergentCore core, TurnMeter meter)
 {
     private readonly WaitTable _table = new(meter);
 
@@ -11,6 +11,7 @@ internal sealed class GossipWatches(ConvergentCore core, TurnMeter meter)
     private long _position = core.State.Changed.End;
 
     private TurnMeter.Claim _claim;
+    private bool _isGone;
 
     public ConvergentCore Core => core;
     public bool IsEmpty => _table.Count == 0;
@@ -36,6 +37,11 @@ internal sealed class GossipWatches(ConvergentCore core, TurnMeter meter)
     public void Poll(GossipGroups groups, Instant now)
     {
         ReleaseChanged();
+        if (!_isGone && groups.Find(group) != core)
+        {
+            _isGone = true; // the group has failed or was deleted, so its clients must not wait for their deadlines
+            _table.ReleaseAll(_position);
+        }
         while (_table.NextDue(now.Micros) is GossipWatch watch && meter.MayStep(TurnActivity.CatchingUp, ref _claim))
         {
             Remove(watch);
