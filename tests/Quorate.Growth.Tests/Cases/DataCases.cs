@@ -40,7 +40,7 @@ internal static class DataCases
             .. Of([.. ExportEntry.Kinds], "export", "entries of one page", Export, rowsPerN: 1),
             Of(Own, "ask", "rows x requests", static t => t.MeasureEach(i => t.Command(CustomOperation.Ask, NoFence, Key(i)))),
             Of(Own, "clear", "rows", ClearCustom, rowsPerN: 1),
-            Of(Session, "confirm", "responses x requests", Confirm),
+            Of(Session, "confirm", "responses of one request", Confirm, rowsPerN: 1),
         ];
 
     private static IEnumerable<GrowthCase> Lists =>
@@ -165,6 +165,6 @@ internal static class DataCases
     private static void Confirm(Trial t)
     {
         t.Prepare(i => t.Client.Command(Map, t.Name, DataOperation.Change, NoFence, 1, Data.Set(Key(i))));
-        t.MeasureEach(_ => t.Client.Command(Session, "", default(DataOperation)));
+        t.Measure(t.N, () => t.Client.Confirm());
     }
 }

@@ -12,7 +12,7 @@ internal static class LimitCases
             Of("three creates with 10,000 access entries", 10_000, static t => AccessCases.Create(t, nodes: 3)),
             Of("1,000 access entries x 50,000 parts", 1_000, static t => AccessCases.Check(t, OpCode.MultiRead, t.N, 1, 50 * t.N)),
             Of("1,000 access entries x 996 identities x 200 parts", 996, static t =>
-                AccessCases.Check(t, OpCode.MultiRead, 1_000, t.N, t.N / 5)
+                AccessCases.Check(t, OpCode.MultiRead, t.N + 4, t.N, t.N / 5)
             ),
             Of("125 writes at 4,000 levels", 4_000, static t => ZooKeeperCases.WriteDeepPath(t, t.N / 32)),
             Of("a multi with 18,000 creates", 18_000, CreateInOneMulti),

@@ -65,6 +65,8 @@ internal sealed class Trial(GrowthCase growthCase, int size)
     public void Measure(long items, Action action)
     {
         Assert.Null(Result);
+        if (Client.IsConnected && Kind != PrimitiveKind.Session)
+            Client.Confirm().Wait(); // otherwise the first measured command removes all responses of the preparation
         Cluster.Settle();
         Cluster.Sent.Clear();
         foreach (var member in Cluster.Members)

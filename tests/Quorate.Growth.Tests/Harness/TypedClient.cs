@@ -45,6 +45,8 @@ internal sealed class TypedClient : WireClient
         return call;
     }
 
+    public Call Confirm() => Command(PrimitiveKind.Session, "", default(DataOperation));
+
     public Call Ask(PrimitiveKind kind, string name, Enum operation, params object[] arguments)
     {
         Send(ClientFrame.Ask, --_lastId, 0L, false, kind, name, operation, arguments);
