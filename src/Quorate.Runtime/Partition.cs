@@ -145,7 +145,7 @@ internal sealed partial class Partition(
         bool leads = Status.Role == Role.Leader;
         // The sweep of TTL nodes is not aligned, because its configured interval may be shorter than a heartbeat.
         if (number == 0)
-            _due = _wake = leads ? Math.Min(AlignRootToGrid(wanted, GridMicros), sessions.NextSweepWake) : wanted;
+            _due = _wake = leads && wanted > now.Micros ? Math.Min(AlignRootToGrid(wanted, GridMicros), sessions.NextSweepWake) : wanted;
         else
             (_due, _wake) = AlignToGrid(now.Micros, wanted, GridMicros, leads, IsIdle(now));
         if (Host.HasPendingWork)

@@ -22,7 +22,7 @@ internal sealed partial class DataTree : IBucketedMachine
     {
         _buckets = new TreeBuckets(_rows, watcher);
         for (int node = Root; node < _rows.Limit; node++)
-            if (_rows.IsCovered(node) && !IsFree(node))
+            if (!IsFree(node))
                 _buckets.Add(node);
     }
 

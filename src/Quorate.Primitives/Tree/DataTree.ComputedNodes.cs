@@ -6,7 +6,7 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed partial class DataTree
 {
-    private const int LogIntervalMillis = 60_000;
+    private readonly QuotaChecker _quotaChecker;
     private readonly QuotaTable _quotas = new();
     private byte[]? _ensemble;
     private long _ensembleZxid;
@@ -43,7 +43,7 @@ internal sealed partial class DataTree
     private ReadOnlySpan<byte> ComputedData(int node)
     {
         if (_rows[node].DataSource == NodeDataSource.Usage)
-            return Counted(_quotas.OfStats(node)).Text;
+            return _quotaChecker.Counted(_quotas.OfStats(node)).Text;
         return _ensemble ?? Stored(node);
     }
 
@@ -55,67 +55,5 @@ internal sealed partial class DataTree
         if (_ensemble is null)
             return stat;
         return stat with { Mzxid = _ensembleZxid, Mtime = _ensembleMillis, Version = -1, DataLength = _ensemble.Length };
-    }
-
-    private Quota Counted(Quota quota)
-    {
-        if (quota.IsCounted)
-            return quota;
-        int top = Find(quota.Path);
-        long nodes = 0;
-        long bytes = 0;
-        for (int node = top; node != 0; node = NextInSubtree(node, top))
-        {
-            nodes++;
-            bytes += _rows[node].StoredLength;
-        }
-        quota.Begin(nodes, bytes);
-        return quota;
-    }
-
-    /// <summary>
-    /// Checks a write against the nearest quota that has limits (ZooKeeperServer.checkQuota). A hard limit takes precedence; exceeding a
-    /// soft limit is only logged.
-    /// </summary>
-    private int CheckQuota(ReadOnlySpan<byte> path, int nodes, long bytes, long timeMillis)
-    {
-        if (!_options.EnforceQuota || !_quotas.Any)
-            return 0;
-        Quota? nearest = null;
-        foreach (var quota in _quotas.Covering(path))
-            if (quota.LimitsRow != 0)
-                nearest = quota;
-        if (nearest is null)
-            return 0;
-        Counted(nearest);
-        var limits = nearest.Limits ??= QuotaLimits.Parse(Stored(nearest.LimitsRow));
-        long nodesAfter = nearest.Nodes + nearest.PendingNodes + nodes;
-        long bytesAfter = nearest.Bytes + nearest.PendingBytes + bytes;
-        if (nodes != 0 && !Fits(nearest, "nodes", nodesAfter, limits.HardNodes, limits.Nodes, timeMillis))
-            return TreeError.QuotaExceeded;
-        if (bytes != 0 && !Fits(nearest, "bytes", bytesAfter, limits.HardBytes, limits.Bytes, timeMillis))
-            return TreeError.QuotaExceeded;
-        return 0;
-    }
-
-    private bool Fits(Quota quota, string what, long after, long hard, long soft, long timeMillis)
-    {
-        bool isHard = hard >= 0;
-        long limit = isHard ? hard : soft;
-        if (limit < 0 || after <= limit)
-            return true;
-        if (_log is not null && (quota.LoggedAt is not { } last || Math.Abs(timeMillis - last) >= LogIntervalMillis))
-        {
-            quota.LoggedAt = timeMillis;
-            string path = quota.Path.Length == 0 ? "/" : System.Text.Encoding.UTF8.GetString(quota.Path);
-            _log.Log(
-                LogEvent.QuotaExceeded,
-                Severity.Warning,
-                isHard
-                    ? $"quota of {path}: a write was refused, because {after} {what} would exceed the hard limit of {limit}"
-                    : $"quota of {path}: {after} {what} exceed the soft limit of {limit}"
-            );
-        }
-        return !isHard;
     }
 }

@@ -32,8 +32,6 @@ internal sealed partial class DataTree : IMeasuredState
             return Shrink(); // never within a round, which visits rows by number
         while (_slabs.NextRow(_rows.Limit) is not 0 and var node)
         {
-            if (!_rows.IsCovered(node))
-                continue;
             ref var row = ref _rows[node];
             row.Name = _slabs.Relocate(row.Name, row.NameLength);
             row.Data = _slabs.Relocate(row.Data, row.StoredLength);

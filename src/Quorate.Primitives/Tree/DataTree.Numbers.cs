@@ -11,7 +11,7 @@ internal sealed partial class DataTree
     {
         for (int node = Root; node < _rows.Limit; node++)
         {
-            if (!_rows.IsCovered(node) || _rows[node].Access == NodeRow.FreeMark)
+            if (IsFree(node))
                 continue;
             if (_rows[node].Side != 0 && NodeOwner.IsSession(_sides[_rows[node].Side].Owner))
                 continue;

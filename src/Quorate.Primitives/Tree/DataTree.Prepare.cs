@@ -189,7 +189,7 @@ internal sealed partial class DataTree
             return TreeError.NodeExists;
         if (NodeOwner.IsSession(parent.Owner))
             return TreeError.NoChildrenForEphemerals;
-        error = CheckQuota(path, 1, sub.Data.Length, requester.TimeMillis);
+        error = _quotaChecker.Check(path, 1, sub.Data.Length, requester.TimeMillis);
         if (error != 0)
             return error;
 
@@ -324,7 +324,7 @@ internal sealed partial class DataTree
         int error = LookUpAuthorized(requester, sub.Path, TreePerms.Write, out ulong hash, out var node);
         if (error != 0)
             return error;
-        error = CheckQuota(sub.Path, 0, sub.Data.Length - node.DataLength, requester.TimeMillis);
+        error = _quotaChecker.Check(sub.Path, 0, sub.Data.Length - node.DataLength, requester.TimeMillis);
         if (error != 0)
             return error;
         if (sub.Version != -1 && sub.Version != node.Version)

@@ -59,7 +59,7 @@ internal sealed partial class DataTree
 
     public bool DataIsNull(int node) => _rows[node].DataLength < 0 && Data(node).IsEmpty;
 
-    private ReadOnlySpan<byte> Stored(int node) => _slabs.Span(_rows[node].Data, _rows[node].StoredLength);
+    public ReadOnlySpan<byte> Stored(int node) => _slabs.Span(_rows[node].Data, _rows[node].StoredLength);
 
     /// <summary>The number of the node's access list.</summary>
     public int Access(int node) => _rows[node].Access;

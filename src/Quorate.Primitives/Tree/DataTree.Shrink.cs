@@ -46,19 +46,17 @@ internal sealed partial class DataTree
     {
         int last = _rows.Limit - 1;
         int visited = 1;
-        if (_rows.IsCovered(last))
+
+        ref var row = ref _rows[last];
+        if (!IsFree(last))
+            visited += MoveRow(last);
+        else if (last == _freeRow)
+            _freeRow = row.Next;
+        else
         {
-            ref var row = ref _rows[last];
-            if (!IsFree(last))
-                visited += MoveRow(last);
-            else if (last == _freeRow)
-                _freeRow = row.Next;
-            else
-            {
-                _rows[row.Previous].Next = row.Next;
-                if (row.Next != 0)
-                    _rows[row.Next].Previous = row.Previous;
-            }
+            _rows[row.Previous].Next = row.Next;
+            if (row.Next != 0)
+                _rows[row.Next].Previous = row.Previous;
         }
         _rows.RemoveLast();
         return visited;

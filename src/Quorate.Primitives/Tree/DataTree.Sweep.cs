@@ -14,9 +14,10 @@ internal sealed partial class DataTree
         long began = Meter.Total;
         for (int end = requests.Count + max; requests.Count < end && _owned.NextToSweep() is not 0 and var node; )
         {
-            Meter.Spend(Work.Lookup);
-            if (IsDue(node, hasExpired))
-                requests.Add(DeletionOf(node));
+            bool isDue = IsDue(node, hasExpired);
+            Meter.Spend(isDue ? Work.Lookup + Work.Request : Work.Lookup);
+            if (isDue)
+                requests.Add(TreeRequests.Sweep(ScratchPath(node)));
             if (Meter.Total - began > Meter.Slice / 4) // preparing a deletion costs more than collecting it
                 return true;
         }
@@ -28,14 +29,5 @@ internal sealed partial class DataTree
         ref var side = ref _sides[_rows[node].Side];
         long? ttl = side.Children > 0 ? null : _options.TimeToLiveOf(side.Owner, side.Cversion);
         return ttl is not null && (ttl <= 0 || hasExpired(side.Mzxid, side.Mtime, ttl.Value));
-    }
-
-    private byte[] DeletionOf(int node)
-    {
-        Meter.Spend(Work.Request);
-        var w = new ByteWriter(64);
-        TreeRequests.Begin(w, Identities.Encode([]));
-        TreeRequests.DeleteContainer(w, ScratchPath(node));
-        return w.Written.ToArray();
     }
 }

@@ -12,7 +12,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     private const int AccessWorkPerByte = 4;
 
     private readonly TreeOptions _configured;
-    private readonly IEventLog? _log;
+
     private TreeOptions _options;
     private readonly StructPool<NodeRow> _rows = new();
     private readonly StructPool<NodeSide> _sides = new();
@@ -34,7 +34,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     public DataTree(TreeOptions? options = null, IEventLog? eventLog = null)
     {
         _configured = _options = options ?? new TreeOptions();
-        _log = eventLog;
+        _quotaChecker = new QuotaChecker(this, _quotas, eventLog);
         _quotas.IsEnforced = _options.EnforceQuota;
         _index = new HashIndex<NodeRow>(_rows);
         _owned = new OwnedLists(_sides, _rows);

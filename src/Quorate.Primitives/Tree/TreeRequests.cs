@@ -101,4 +101,13 @@ internal static class TreeRequests
         else
             w.Sized(data);
     }
+
+    /// <summary>Encodes the whole request that deletes an emptied container or an expired TTL node.</summary>
+    public static byte[] Sweep(ReadOnlySpan<byte> path)
+    {
+        var w = new ByteWriter(64);
+        Begin(w, Identities.Encode([]));
+        DeleteContainer(w, path);
+        return w.Written.ToArray();
+    }
 }

@@ -57,7 +57,11 @@ internal class OfflineReplica
     public void BeginRestore() => ((IReplicaState)Sessions).BeginRestore();
 
     /// <summary>Restores one slice of a snapshot. Returns false if it is malformed.</summary>
-    public bool RestoreSlice(ReadOnlySpan<byte> slice) => ((IReplicaState)Sessions).RestoreSlice(slice, ref _restored);
+    public bool RestoreSlice(ReadOnlySpan<byte> slice)
+    {
+        int taken = 0;
+        return StateSnapshots.Restore(Sessions, slice, ref taken, int.MaxValue, ref _restored);
+    }
 
     /// <summary>Finishes restoring. Returns false if the slices do not reproduce the state that the snapshot was taken from.</summary>
     public bool EndRestore(in SnapshotIdentity snapshot)

@@ -62,9 +62,6 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
 
     private const int LargeRequestBytes = 16 * 1024;
 
-    /// <summary>How long a client must have read nothing before the member assumes that it is blocked in a send.</summary>
-    private const long ReadAheadMicros = 20_000;
-
     private protected readonly ClientResources _shares = shares;
     private protected readonly Connection _connection = connection;
     private protected readonly ISessions _sessions = sessions;
@@ -80,7 +77,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     private long _flushedInTurn = -1;
     private long _expectedWork = UnknownWork;
     private long _workBegan;
-    private int _unread;
+    private protected int _unread;
     private bool _waitsToCatchUp;
     private bool _waitsToSend;
     private bool _waitsForProof;
@@ -107,7 +104,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     internal bool InBacklog { get; set; }
 
     /// <summary>Gets the time at which the client last read pending output.</summary>
-    internal long ReadAt { get; private set; }
+    internal long ReadAt { get; private protected set; }
 
     /// <summary>Gets the unread bytes from earlier turns.</summary>
     internal long LeftBytes => _stage == Stage.Gone ? 0 : _left;
@@ -143,10 +140,13 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Gets whether <see cref="OnBytes"/> has parked requests to answer, even while the socket is not read.</summary>
     private protected virtual bool HasQueued => false;
 
-    /// <summary>Gets whether clients of this protocol may stop reading while they send.</summary>
-    private protected virtual bool MayBlockInSend => false;
+    /// <summary>Gets the time at which <see cref="CheckOutput"/> may decide differently, even without any input.</summary>
+    internal virtual long ReadAheadWake => Instant.Never;
 
-    /// <summary>Gets the size of the requests that were set aside while <see cref="IsReadingAhead"/>.</summary>
+    /// <summary>Decides whether the socket is read although no request can be handled (sessions.md §7.2).</summary>
+    private protected virtual void UpdateReadAhead() { }
+
+    /// <summary>Gets the size of the requests that were set aside meanwhile.</summary>
     private protected virtual int ReadAheadBytes => 0;
 
     /// <summary>Writes deferred output while <see cref="MayCatchUp"/> allows it.</summary>
@@ -220,27 +220,14 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     // ---- Scheduling
 
     // Bytes of unhandled and parked requests that are charged to the member's client memory, and the unhandled ones.
-    private int _input;
-    private int _unhandled;
-    private long _receivedAt;
+    private protected int _input;
+    private protected int _unhandled;
+    private protected long _receivedAt;
     private long _earlierServedTurn;
     private bool _isResuming;
 
     /// <summary>Gets the last turn in which a request of this connection was handled, or 0.</summary>
     internal long ServedTurn => _turnRequests > 0 ? _turn : _earlierServedTurn;
-
-    /// <summary>
-    /// Counts new input as a sign of life while output is pending. The operating system buffers megabytes, so a slow reader can appear to
-    /// read nothing for its whole timeout (sessions.md §7.2). Call it before <see cref="HoldInput"/>.
-    /// </summary>
-    private protected void TrackInput(int bytes)
-    {
-        if (bytes <= _unhandled || _unread == 0 || _stage != Stage.Open)
-            return;
-        _receivedAt = _shares.Now;
-        if (IsReadingAhead)
-            KeepAlive();
-    }
 
     /// <summary>Charges the input that stays unhandled after this turn, and closes the connection if it does not fit.</summary>
     private protected void HoldInput(int bytes)
@@ -504,7 +491,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Gets the bytes of events that may still be written. One more event may exceed them.</summary>
     internal long EventCapacity => _shares.Backlog.EventCapacity - Unsent;
 
-    private int Unsent => _connection.Unsent + HeldBytes;
+    private protected int Unsent => _connection.Unsent + HeldBytes;
 
     private bool HasCapacityBeside(int unsent) => unsent <= _shares.Backlog.CapacityPerConnection;
 
@@ -547,54 +534,10 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         UpdateReadAhead();
     }
 
-    // ---- Reading ahead (sessions.md §7.2)
-
-    /// <summary>Gets whether the socket is read although no request can be handled.</summary>
-    private protected bool IsReadingAhead => _hold != Hold.None && _connection.Reading;
-
-    /// <summary>Gets the time at which <see cref="CheckOutput"/> may decide differently, even without any input.</summary>
-    internal long ReadAheadWake =>
-        !WaitsForClient ? Instant.Never
-        : _left == 0 ? _shares.Now // a send that completes at once does not wake the event loop
-        : IsReadingAhead ? Instant.Never
-        : ReadAt + ReadAheadMicros > _shares.Now ? ReadAt + ReadAheadMicros
-        : ReadAt + StallTimeoutMicros / 2;
-
-    private bool WaitsForClient =>
-        (_hold & (Hold.Output | Hold.Answer)) != 0 && _stage == Stage.Open && Unsent > 0 && MayBlockInSend && !_sessions.IsSilent;
-
-    /// <summary>
-    /// Keeps receiving from a client that does not read, because it may read only after its send has completed. When the memory for that
-    /// is used up, a client that still reads nothing is disconnected before it gives up, so that the log names the cause.
-    /// </summary>
-    private protected void UpdateReadAhead()
-    {
-        if (_hold == Hold.None || _stage != Stage.Open)
-            return;
-        long stalled = _shares.Now - ReadAt;
-        bool isNeeded = WaitsForClient && (stalled >= ReadAheadMicros || ReadAheadBytes > 0);
-        bool reads = isNeeded && _shares.Memory.MayReadAhead(_input);
-        if (reads != _connection.Reading)
-            _connection.Reading = reads;
-        if (isNeeded && !reads && stalled >= StallTimeoutMicros / 2)
-            Disconnect(
-                Severity.Warning,
-                ClosingReasons.PipelineFull,
-                string.Create(CultureInfo.InvariantCulture, $" ({_input:N0} bytes are waiting)")
-            );
-    }
-
-    /// <summary>Counts requests that were set aside as progress. The client's pings wait behind them.</summary>
-    private protected void OnReadAhead()
-    {
-        ReadAt = _shares.Now;
-        KeepAlive();
-    }
-
     /// <summary>
     /// Gets how long a client may leave pending output unread. Clients disconnect by themselves after two thirds of their timeout.
     /// </summary>
-    private long StallTimeoutMicros => (_timeout > 0 ? _timeout : _shares.Limits.HandshakeMillis) * Instant.MicrosPerMilli;
+    private protected long StallTimeoutMicros => (_timeout > 0 ? _timeout : _shares.Limits.HandshakeMillis) * Instant.MicrosPerMilli;
 
     /// <summary>
     /// Records the client's read progress. While its socket is paused, reading keeps its session alive, because its pings are queued behind

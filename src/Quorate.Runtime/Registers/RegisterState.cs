@@ -88,8 +88,9 @@ internal sealed class RegisterState : IReplicaState
 
     public void BeginRestore() => Table.BeginRestore();
 
-    public bool RestoreSlice(ReadOnlySpan<byte> slice, ref ConfigurationAt? configuration)
+    public bool RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration)
     {
+        taken = slice.Length;
         if (slice.Length == 0)
             return false;
         if (slice[0] == RecordSlice)

@@ -107,17 +107,11 @@ internal interface IReplicaState : IEntryTarget
     /// <summary>Empties the state; slices follow.</summary>
     void BeginRestore();
 
-    /// <summary>Restores one slice, which may contain the configuration. Returns false if it is malformed.</summary>
-    bool RestoreSlice(ReadOnlySpan<byte> slice, ref ConfigurationAt? configuration);
-
     /// <summary>
-    /// Restores part of a slice that may need several turns, and advances <paramref name="taken"/> by the bytes consumed.
+    /// Restores all or part of a slice, which may contain the configuration, and advances <paramref name="taken"/> by the bytes consumed.
+    /// Returns false if it is malformed.
     /// </summary>
-    bool RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration)
-    {
-        taken = slice.Length;
-        return RestoreSlice(slice, ref configuration);
-    }
+    bool RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration);
 
     /// <inheritdoc cref="ISlicedMachine.ContinueRestore"/>
     bool ContinueRestore() => false;

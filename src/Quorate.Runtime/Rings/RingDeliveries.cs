@@ -120,7 +120,11 @@ internal sealed class RingDeliveries(ReplicaId self) : IReplicaState
 
     public void BeginRestore() { }
 
-    public bool RestoreSlice(ReadOnlySpan<byte> slice, ref ConfigurationAt? configuration) => true;
+    public bool RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration)
+    {
+        taken = slice.Length;
+        return true;
+    }
 
     public void EndInstall(in SnapshotIdentity snapshot, ConfigurationAt configuration) { }
 }

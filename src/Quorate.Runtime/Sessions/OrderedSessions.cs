@@ -128,6 +128,13 @@ internal sealed class OrderedSessions(
             settings.Activate(_table.Settings);
     }
 
+    /// <summary>Validates and applies one of the several commands of an entry, in one step (sessions.md §8).</summary>
+    public void ApplyInBatch(in Command command)
+    {
+        applier.EndsAtOnce = true;
+        Apply(command);
+    }
+
     public void Apply(in Command command)
     {
         if (!prepare.IsOpen)

@@ -538,12 +538,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
     /// <inheritdoc cref="EntryDispatcher.BeginEntry"/>
     public void BeginEntry(long index, ulong term) => _entries.BeginEntry(index, term);
 
-    /// <summary>Validates and applies an ordered command at the current position (sessions.md §8).</summary>
-    public void ApplyOrdered(in Command command)
-    {
-        _applier.EndsAtOnce = true;
-        _ordered.Apply(command);
-    }
+    /// <inheritdoc cref="OrderedSessions.ApplyInBatch"/>
+    public void ApplyOrdered(in Command command) => _ordered.ApplyInBatch(command);
 
     /// <inheritdoc cref="EntryDispatcher.ApplyConfiguration"/>
     public void ApplyConfiguration(ClusterConfiguration configuration) => _entries.ApplyConfiguration(configuration);
@@ -598,12 +594,6 @@ internal sealed class SessionHost : ISessions, IReplicaState
     bool IReplicaState.ContinueRestore() => (Machine as ISlicedMachine)?.ContinueRestore() == true;
 
     bool IReplicaState.EndRestore() => Machine.EndRestore();
-
-    bool IReplicaState.RestoreSlice(ReadOnlySpan<byte> slice, ref ConfigurationAt? configuration)
-    {
-        int taken = 0;
-        return StateSnapshots.Restore(this, slice, ref taken, int.MaxValue, ref configuration);
-    }
 
     bool IReplicaState.RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration) =>
         StateSnapshots.Restore(this, slice, ref taken, StateSnapshots.SessionsPerStep, ref configuration);

@@ -20,17 +20,9 @@ internal sealed class SessionInspector(SessionContext context, SessionClients cl
     /// <summary>Gets the sessions with the lowest unsigned ids from the specified one on, in order.</summary>
     public Session[] List(long from, int max)
     {
-        var lowest = new PriorityQueue<Session, ulong>();
-        foreach (var session in context.Table.Sessions)
-        {
-            if ((ulong)session.Id < (ulong)from)
-                continue;
-            if (lowest.Count < max)
-                lowest.Enqueue(session, ~(ulong)session.Id);
-            else
-                lowest.EnqueueDequeue(session, ~(ulong)session.Id);
-        }
-        return [.. lowest.UnorderedItems.Select(static item => item.Element).OrderBy(static s => (ulong)s.Id)];
+        Session[] page = [.. context.Table.From(from).Take(max)];
+        context.Meter.Spend((long)Work.Lookup * page.Length);
+        return page;
     }
 
     public Session? Find(long id) => context.Table.Find(id);

@@ -12,6 +12,7 @@ internal sealed class SessionTable
 
     private readonly Dictionary<long, Session> _byId = [];
     private readonly List<Session> _sessions = [];
+    private readonly SortedSet<ulong> _ids = [];
     private readonly StreamPosition[] _positions = new StreamPosition[256];
     private int _lastPosition; // the highest member id with a position; bounds the digest, which may be read after every entry
 
@@ -39,6 +40,9 @@ internal sealed class SessionTable
     public bool HasOnlyFewReaders => _sessions.Count <= FewReaders && _sessions.TrueForAll(static session => session.HasOnlyRead);
 
     public Session? Find(long id) => _byId.GetValueOrDefault(id);
+
+    /// <summary>Enumerates the sessions in the order of their unsigned ids, from the specified one on.</summary>
+    public IEnumerable<Session> From(long id) => _ids.GetViewBetween((ulong)id, ulong.MaxValue).Select(next => _byId[(long)next]);
 
     public StreamPosition PositionOf(byte member) => _positions[member];
 
@@ -250,6 +254,7 @@ internal sealed class SessionTable
         Votes.Remove(session.Id);
         Claims.Remove(session.Id);
         _byId.Remove(session.Id);
+        _ids.Remove((ulong)session.Id);
         var last = _sessions[^1];
         _sessions[session.Slot] = last;
         last.Slot = session.Slot;
@@ -444,6 +449,7 @@ internal sealed class SessionTable
     private void BeginRead(ref ByteReader r)
     {
         _byId.Clear();
+        _ids.Clear();
         _sessions.Clear();
         Votes.Reset();
         Settings = [];
@@ -471,6 +477,7 @@ internal sealed class SessionTable
         session.Slot = _sessions.Count;
         _sessions.Add(session);
         _byId.Add(session.Id, session);
+        _ids.Add((ulong)session.Id);
         _fingerprintSum += FingerprintOf(session);
         return session;
     }

@@ -22,6 +22,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         Store = space;
         _sessions = sessions;
         Shares = shares;
+        Watches = new RowWatches(shares.Meter);
         Cluster = cluster;
         Feed = new(space.History, shares.Meter);
         HistoryKeeper = new(space, sessions, shares.Memory, cluster);
@@ -68,7 +69,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     internal FollowFeed Feed { get; }
     internal HistoryKeeper HistoryKeeper { get; }
     internal PeerWatchers PeerWatchers { get; }
-    internal RowWatches Watches { get; } = new();
+    internal RowWatches Watches { get; }
 
     /// <summary>Gets the check of key families across partitions, or null unless the group is partitioned by key.</summary>
     internal FirstWrites? FirstWrites { get; }
@@ -89,13 +90,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
 
     public void Changed(in RowChange change)
     {
-        for (var watch = Watches.Find(change.Kind, change.Name, change.Key); watch is not null; )
-        {
-            var next = watch.Next;
-            Shares.Meter.Spend(Work.Visit);
-            watch.Client.Notify(watch, change);
-            watch = next;
-        }
+        Watches.Notify(change);
         Feed.Live.Pass(change);
     }
 
@@ -119,6 +114,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
             Feed.CompleteVersion();
             HistoryKeeper.Poll(now);
         }
+        Watches.CatchUp();
         while (_removals.Count > 0 && Shares.Meter.TrySpend(TurnActivity.Upkeep, Work.Change))
             if (!_removals.Peek()())
                 _removals.Dequeue();
@@ -139,7 +135,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     }
 
     public long NextWake =>
-        _removals.Count > 0
+        _removals.Count > 0 || Watches.IsBehind
             ? 0
             : Math.Min(
                 Math.Min(PeerWatchers.NextWake, HistoryKeeper.NextWake),

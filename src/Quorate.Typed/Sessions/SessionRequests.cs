@@ -71,7 +71,6 @@ internal static class SessionRequests
         }
         client.Out.Bool(false);
         client.Out.Bool(count < sessions.Length);
-        client.CountBytes(client.Sessions.SessionCount * sizeof(long));
     }
 
     private static bool TryDescribe(FramedConnection client, long id, ByteReader r)

@@ -70,6 +70,13 @@ internal sealed class ConnectionWatches(FramedConnection client)
             client.FlushOutput();
             return;
         }
+        MarkLate(watch);
+    }
+
+    public void MarkLate(RowWatch watch)
+    {
+        if (!client.IsOpen || watch.IsLate)
+            return;
 #if MUTANTS
         if (Mutants.On(Mutant.TypedLastStateMissed))
             return;
@@ -88,7 +95,6 @@ internal sealed class ConnectionWatches(FramedConnection client)
             if (watch.IsRemoved)
                 continue;
             watch.IsLate = false;
-
             WriteCurrent(watch);
         }
     }
@@ -109,6 +115,7 @@ internal sealed class ConnectionWatches(FramedConnection client)
 
     private void Write(RowWatch watch, long zxid, bool exists, long version, ReadOnlySpan<byte> value)
     {
+        watch.SeenChanges = client.Frontend.Watches.Changes;
         int start = client.BeginFrame(MemberFrame.Change, watch.Id, zxid);
         client.Out.Bool(exists);
         client.Out.Int64(version);

@@ -1,3 +1,4 @@
+using Quorate.Primitives;
 using Quorate.Wire;
 
 namespace Quorate.Typed;
@@ -21,6 +22,9 @@ internal sealed class RowWatch(ConnectionWatches client, long id, PrimitiveKind 
 
     public bool IsRemoved;
 
+    /// <summary>The number of changes of watched rows that had been applied when the client was last sent the row.</summary>
+    public long SeenChanges;
+
     public ReadOnlySpan<byte> Name => FullKey.AsSpan(RowWatches.HeaderBytes, nameLength);
     public ReadOnlySpan<byte> Key => FullKey.AsSpan(RowWatches.HeaderBytes + nameLength);
 }
@@ -35,7 +39,16 @@ internal sealed class RowWatches
     private readonly Dictionary<byte[], RowWatch>.AlternateLookup<ReadOnlySpan<byte>> _find;
     private readonly ByteWriter _keyBuffer = new(256);
 
-    public RowWatches() => _find = _first.GetAlternateLookup<ReadOnlySpan<byte>>();
+    /// <summary>The rows whose watches have yet to learn of a change, with the number of the last one.</summary>
+    private readonly Dictionary<byte[], long> _lastChanges = new(ByteKeyComparer.Instance);
+    private readonly Queue<byte[]> _changed = new();
+    private readonly TurnMeter _meter;
+
+    public RowWatches(TurnMeter meter) => (_meter, _find) = (meter, _first.GetAlternateLookup<ReadOnlySpan<byte>>());
+
+    public long Changes { get; private set; }
+
+    public bool IsBehind => _changed.Count > 0;
 
     public int Count { get; private set; }
 
@@ -67,9 +80,46 @@ internal sealed class RowWatches
             _first.Remove(watch.FullKey);
     }
 
-    /// <summary>Returns the first watch on a row. The others are linked to it.</summary>
-    public RowWatch? Find(PrimitiveKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
-        Count > 0 && _find.TryGetValue(FullKeyOf(kind, name, key), out var first) ? first : null;
+    /// <summary>Sends a change to the watches of its row, or leaves the row to <see cref="CatchUp"/> if the meter refuses.</summary>
+    public void Notify(in RowChange change)
+    {
+        if (Count == 0 || !_find.TryGetValue(FullKeyOf(change.Kind, change.Name, change.Key), out var watch))
+            return;
+        Changes++;
+        var enclosing = _meter.Current;
+        if (!_meter.MayStep(TurnActivity.Notifying))
+        {
+            _meter.Spend(Work.Lookup);
+            if (!_lastChanges.ContainsKey(watch.FullKey))
+                _changed.Enqueue(watch.FullKey);
+            _lastChanges[watch.FullKey] = Changes;
+            return;
+        }
+        for (RowWatch? next; watch is not null; watch = next)
+        {
+            next = watch.Next;
+            _meter.Spend(Work.Visit);
+            watch.Client.Notify(watch, change);
+        }
+        _meter.Resume(enclosing);
+    }
+
+    /// <summary>Marks the watches of the changed rows as late, as far as the meter allows.</summary>
+    public void CatchUp()
+    {
+        while (IsBehind && _meter.MayStep(TurnActivity.Notifying))
+        {
+            byte[] key = _changed.Dequeue();
+            _lastChanges.Remove(key, out long last);
+            _meter.Spend(Work.Lookup);
+            for (var watch = _first.GetValueOrDefault(key); watch is not null; watch = watch.Next)
+            {
+                _meter.Spend(Work.Visit);
+                if (watch.SeenChanges < last)
+                    watch.Client.MarkLate(watch);
+            }
+        }
+    }
 
     private ReadOnlySpan<byte> FullKeyOf(PrimitiveKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
     {

@@ -7,7 +7,7 @@ namespace Quorate.ZooKeeper;
 /// closes the connection with a reason. This is all that the handlers of requests see of a <see cref="ZooKeeperConnection"/>.
 /// </summary>
 internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connection connection, ISessions sessions, int slot, long now)
-    : PacedConnection(frontend.Shares, connection, sessions)
+    : ReadAheadConnection(frontend.Shares, connection, sessions)
 {
     /// <summary>The slice that a client with no unread output always gets, so that clients that do not read cannot starve it.</summary>
     private const int MinSlice = 16 * 1024;
@@ -15,7 +15,6 @@ internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connectio
     // An idle connection needs none of these, so each is created on first use.
     private DeferredOutput? _deferred;
     private LateEvents? _lateEvents;
-    private ReadAheadQueue? _readAhead;
 
     public sealed override bool ExpiresAtTimeout => true;
 
@@ -53,10 +52,6 @@ internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connectio
         HasDeferred && (_deferred!.Answers.Count > 0 || _deferred.Bytes > _shares.Backlog.EventCapacity);
 
     private bool HasDeferred => _deferred is { IsEmpty: false };
-
-    private protected sealed override bool MayBlockInSend => true;
-
-    private protected sealed override int ReadAheadBytes => _readAhead?.Bytes ?? 0;
 
     private protected sealed override long BehindBytes => _deferred?.Bytes ?? 0;
 
@@ -171,31 +166,9 @@ internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connectio
         return false;
     }
 
-    /// <summary>Handles the first request, and returns its size, or 0 if it is incomplete or must wait.</summary>
-    private protected abstract int TakeRequest(ReadOnlySpan<byte> bytes);
-
-    /// <summary>Handles the requests that were set aside. Returns true if none is left.</summary>
-    private protected bool TakeReadAhead()
-    {
-        while (_readAhead is { Bytes: > 0 } waiting && _stage == Stage.Open && TakeRequest(waiting.Head) is > 0 and var taken)
-            waiting.Consume(taken);
-        return ReadAheadBytes == 0;
-    }
-
-    /// <summary>Sets requests aside while the client is not reading, and returns their size.</summary>
-    private protected int ReadAhead(ReadOnlySpan<byte> unhandled)
-    {
-        if (unhandled.Length < ReadAheadQueue.MinBytes || _stage != Stage.Open || !IsReadingAhead)
-            return 0;
-        int taken = (_readAhead ??= new()).Add(unhandled);
-        if (taken > 0)
-            OnReadAhead();
-        return taken;
-    }
-
     private protected void DropBuffers()
     {
-        _readAhead = null;
+        DropReadAhead();
         _lateEvents?.Clear();
         foreach (var answer in _deferred?.Answers ?? [])
             Frontend.Return(answer);

@@ -15,28 +15,40 @@ internal static class ReconnectCases
             FailOver("sessions x shared paths", RestoreWatches) with
             {
                 Size = 64,
-                StepRows = static n => n,
+                Reconnects = true,
             },
             FailOver("typed sessions x locks", ResumeSessions) with
             {
                 Size = 25,
-                StepRows = static n => n,
             },
             FailOver("key follows x missed changes of other keys", static t => ResumeQuietFollows(t, "\0", hasOrigin: false)),
             FailOver("prefix follows x missed changes of other keys", static t => ResumeQuietFollows(t, "~", hasOrigin: false)),
             FailOver("key follows with origins in one batch x missed changes", static t => ResumeQuietFollows(t, "\0", hasOrigin: true)),
             FailOver("prefix follows with origins in one batch x missed changes", static t => ResumeQuietFollows(t, "~", hasOrigin: true)),
             FailOver("prefix follows x missed changes of one batch", ResumeChangedFollows),
-            new("reconnect", "sessions x missed watch events", ReportMissedEvents) { Size = 50, StepRows = static n => n },
+            new("reconnect", "sessions x missed watch events", ReportMissedEvents)
+            {
+                Size = 50,
+                Reconnects = true,
+                StepRows = static n => n,
+            },
             new("deployment", "sessions x shared paths", RestartMembers)
             {
                 Size = 40,
+                Reconnects = true,
                 Members = 3,
                 StepRows = static n => n,
             },
         ];
 
-    private static GrowthCase FailOver(string sizes, Action<Trial> run) => new("failover", sizes, run) { Size = 500, Members = 3 };
+    /// <summary>The follows of one connection become live in one step, and the checksums of one batch are indexed in one.</summary>
+    private static GrowthCase FailOver(string sizes, Action<Trial> run) =>
+        new("failover", sizes, run)
+        {
+            Size = 500,
+            Members = 3,
+            StepRows = static n => n,
+        };
 
     private static List<ZooKeeperClient> Watchers(Trial t)
     {

@@ -33,6 +33,9 @@ internal sealed record GrowthCase(string Subject, string Sizes, Action<Trial> Ru
     /// <summary>Gets the rows or parts of the largest single request or log entry at a size. They never include its fan-out.</summary>
     public Func<int, int> StepRows { get; init; } = static _ => 0;
 
+    /// <summary>Gets whether N clients connect together. A member accepts up to 256 of them in one step.</summary>
+    public bool Reconnects { get; init; }
+
     /// <summary>Gets whether the case reaches a documented limit at 4N, and runs with the product's budget and step.</summary>
     public bool IsAtLimit { get; init; }
 
@@ -67,7 +70,9 @@ internal sealed record GrowthCase(string Subject, string Sizes, Action<Trial> Ru
         return new(figures, Grows: growth > MaxGrowth, Stalls: longest.LongestTurn > limit, IsUnmetered: large.WorkPerItem < Work.Visit);
     }
 
-    private long TurnLimitAt(int size) => Budget + (IsAtLimit ? Limits.StepWork : SmallStep + RowWork * StepRows(size));
+    private long TurnLimitAt(int size) => Budget + (IsAtLimit ? Limits.StepWork : StepAt(size));
+
+    private long StepAt(int size) => SmallStep + Math.Max(RowWork * StepRows(size), Reconnects ? Work.Connection * Math.Min(size, 256) : 0);
 
     private Measurement Measure(int size)
     {
