@@ -52,11 +52,15 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
 
     public long RevokedBy(ReadOnlySpan<byte> transaction, long zxid) => Revocations.RevokedBy(transaction, zxid);
 
-    public void PrepareSessionEnd(long sequence, long session) => TryPrepareSessionEnd(sequence, session, long.MaxValue);
+    public void PrepareSessionEnd(long sequence, long session)
+    {
+        tree.PrepareSessionEnd(sequence, session);
+        Store.PrepareSessionEnd(sequence, session);
+    }
 
     public bool TryPrepareSessionEnd(long sequence, long session, long maxWork)
     {
-        if (!tree.TryPrepareSessionEnd(sequence, session, maxWork))
+        if (!Store.OwnedBy(session).TrySpendOnDeletion(maxWork) || !tree.TryPrepareSessionEnd(sequence, session, maxWork))
             return false;
         Store.PrepareSessionEnd(sequence, session);
         return true;

@@ -8,6 +8,9 @@ namespace Quorate.Primitives;
 /// <summary>Reads the applied rows that one session owns.</summary>
 internal readonly struct OwnedRows(RowTable rows, long session)
 {
+    /// <summary>The work of deleting a row that holds a lock, which also changes other rows.</summary>
+    private const int DeletionWork = 8 * Work.Change;
+
     /// <summary>Determines whether the session owns a row of a primitive whose kind and name match.</summary>
     public bool Any(Func<PrimitiveKind, ReadOnlySpan<byte>, bool> match)
     {
@@ -19,6 +22,24 @@ internal readonly struct OwnedRows(RowTable rows, long session)
                 return true;
         }
         return false;
+    }
+
+    /// <summary>
+    /// Spends what deleting the rows will cost, so that a leader does not propose the ends of sessions faster than they are applied. Later
+    /// writes would wait behind all of them. Returns false if that exceeds a limit.
+    /// </summary>
+    public bool TrySpendOnDeletion(long maxWork)
+    {
+        long began = rows.Meter.Total;
+        for (var cursor = rows.SeekOwned(session); rows.AtOwned(cursor) is not 0 and var row; cursor = rows.NextOwned(cursor))
+        {
+            if (rows[row].Owner != session)
+                break;
+            rows.Meter.Spend(DeletionWork);
+            if (rows.Meter.Total - began > maxWork)
+                return false;
+        }
+        return true;
     }
 
     /// <summary>Lists rows from a full key on, without internal rows and records of transactions. The cursor is the next key.</summary>
