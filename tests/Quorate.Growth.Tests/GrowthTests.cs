@@ -30,6 +30,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
                 AccessCases.All,
                 ExpiryCases.All,
                 ReconnectCases.All,
+                ConcurrentReadCases.All,
                 LimitCases.All,
             ]
     )

@@ -29,8 +29,9 @@ public class MutantTests
             new WatchHistoryTests().A_follow_is_confirmed_only_when_other_replicas_keep_its_changes(),
         [Mutant.HistoryLeftOutOfSnapshot] = () => new WatchHistoryTests().The_history_survives_an_installed_snapshot(),
         [Mutant.InterestForgetsLastChange] = () => new WatchHistoryTests().A_client_finds_the_member_that_has_the_changes(),
+        [Mutant.PreparedOverLargeEnd] = () => new TurnTests().A_write_that_follows_the_end_of_a_large_session_finds_its_entries_deleted(),
         [Mutant.LaterChangePassesHeldReply] = () => new TurnTests().A_reply_that_waits_for_late_changes_keeps_its_place_among_them(),
-        [Mutant.ReplyPassesLateChanges] = () => new WatchHistoryTests().A_read_that_waited_for_a_lock_does_not_overtake_changes(),
+        [Mutant.ReplyPassesLateChanges] = () => new TurnTests().A_reply_that_waits_for_late_changes_keeps_its_place_among_them(),
         [Mutant.DroppedChangesStillClaimed] = () =>
             new WatchHistoryTests().Only_watched_data_is_recorded_and_a_busy_map_does_not_end_the_history_of_a_quiet_one(),
         [Mutant.ResumedVersionRepeated] = () => new WatchHistoryTests().A_cursor_inside_a_version_resumes_with_the_next_change(),

@@ -157,10 +157,12 @@ public sealed class LongAnswerTests
                 server.Sessions.Apply(request.Written, 0);
             }
             long work = server.Frontend.Shares.Meter.Total - before;
+            Assert.InRange(server.Frontend.Shares.Backlog.SharedBytes, Children / 2, 100 * Children);
             foreach (var other in clients.Skip(1))
                 other.Connection.Owner!.OnClosed(other.Connection, CloseReason.Other("gone"));
             var (bytes, _, _) = server.Collect(clients[0]);
             Assert.Equal(Slices.Names(0, Children), Assert.Single(Slices.SplitFrames(bytes)).Names);
+            Assert.Equal(0, server.Frontend.Shares.Backlog.SharedBytes);
             return work;
         }
     }
@@ -363,30 +365,17 @@ public sealed class LongAnswerTests
     }
 
     [Fact]
-    public void Descendants_are_counted_in_slices_and_in_one_state()
+    public void Descendants_are_counted_at_once()
     {
         var server = Slices.ServerWith(30_000);
         for (int i = 0; i < 3_000; i++)
             server.AddNode($"/p/{Slices.NameOf(i)}/x");
         var client = server.Connect();
-        var other = server.Connect("127.0.0.1:40001");
-        client.Post(OpCode.GetAllChildrenNumber, RawClient.Path("/p"));
-        client.Turn();
-        int changed = 0;
-        var (bytes, turns, _) = server.Collect(client, () =>
-        {
-            other.Post(OpCode.Delete, RawClient.PathInt($"/p/{Slices.NameOf(changed)}/x", -1));
-            other.Post(OpCode.Delete, RawClient.PathInt($"/p/{Slices.NameOf(2_999 - changed)}/x", -1));
-            other.Post(OpCode.Delete, RawClient.PathInt("/p/" + Slices.NameOf(29_999 - changed), -1));
-            other.PostCreate("/p/new" + changed);
-            other.PostCreate($"/p/new{changed}/below");
-            other.PostCreate("/elsewhere" + changed);
-            changed++;
-            other.Turn();
-            Assert.Equal(6, other.TakeFrames().Count(f => f.Error == 0));
-        });
-        Assert.Equal(33_000, new JuteReader(Assert.Single(Slices.SplitFrames(bytes)).Body).Int());
-        Assert.True(turns > 3);
+        client.Create("/p/new0");
+        client.Create("/p/new0/below");
+        Assert.Equal(ErrorCode.Ok, client.Ask(OpCode.Delete, RawClient.PathInt($"/p/{Slices.NameOf(0)}/x", -1)).Error);
+
+        Assert.Equal(33_001, Count("/p"));
         int all = server.Tree.NodeCount - 1;
         int Count(string path) => new JuteReader(client.Ask(OpCode.GetAllChildrenNumber, RawClient.Path(path)).Body).Int();
         Assert.Equal((all, all + 1, 1, 0), (Count("/"), Count(""), Count("/p/new0"), Count("/p/new0/below")));

@@ -346,7 +346,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         _inPieces = null;
         LastError = $"{_dialer.Server}: {reason}";
         _clockRequestedAt = Instant.Never;
-        _dialer.OnMemberFailed(session: 0);
+        _dialer.OnMemberFailed();
         _dialer.ScheduleRetry(_now, failed: true);
         foreach (var call in TakeAll(_sent))
         {

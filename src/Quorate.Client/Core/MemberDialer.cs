@@ -126,15 +126,21 @@ internal sealed class MemberDialer
     public void EndMove() => _left = null;
 
     /// <summary>
-    /// Chooses the order of the next attempts when the first member in a row fails (partitions.md §3.4). Session ids are consecutive, so
-    /// their multiples divide clients more evenly than random numbers. Each loss has another multiplier, or the clients that have moved
-    /// together would stay together.
+    /// Chooses the order of the attempts after the next loss (partitions.md §3.4). Session ids are consecutive, so their multiples divide
+    /// clients more evenly than random numbers. Each loss has another multiplier, or the clients that have moved together would stay together.
     /// </summary>
-    /// <param name="session">The session's id, or 0 if there is none.</param>
-    public void OnMemberFailed(long session)
+    public void OnAttached(long session) => Servers.NextOrder = (ulong)session * s_multipliers[_losses % s_multipliers.Length];
+
+    /// <summary>Begins that order when the first member in a row fails. Sessions that share connections go where the root's goes.</summary>
+    public void OnMemberFailed()
     {
-        if (Failures == 0)
-            Servers.LeaveCurrent(session == 0 ? _prng.Next() : (ulong)session * s_multipliers[_losses++ % s_multipliers.Length]);
+        if (Failures > 0)
+            return;
+        var leading = Shared is null ? Servers : _root ?? Servers;
+        _losses += Servers.NextOrder is null ? 0 : 1;
+        Servers.LeaveCurrent(leading.NextOrder ?? _prng.Next());
+        if (leading.Current != Server)
+            Servers.ContinueAt(leading.Current);
     }
 
     /// <summary>Schedules the next attempt after a connection has ended, on purpose or by a failure.</summary>

@@ -208,7 +208,7 @@ internal sealed class MemberSession(
         if (IsRoot && !isPlanned)
             _identity.OnAttemptFailed();
         if (!isPlanned)
-            dialer.OnMemberFailed(Id);
+            dialer.OnMemberFailed();
         dialer.ScheduleRetry(channel.Now, failed: !hasEnded); // also after a handshake: a member may accept and disconnect repeatedly
     }
 
@@ -397,6 +397,7 @@ internal sealed class MemberSession(
         // Hello confirms the session as a ping does: the leader processed it after it was sent.
         _confirmedAt = Math.Max(_confirmedAt, _helloSentAt);
         channel.Phase = SessionPhase.Serving;
+        dialer.OnAttached(Id);
         channel.UnservedSince = _responseDeadline = Instant.Never;
         _isPingPending = false;
         _pingAt = NextPing;

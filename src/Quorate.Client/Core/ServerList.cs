@@ -32,6 +32,9 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
     private int Stride =>
         Enumerable.Range(1, Count / 2).LastOrDefault(stride => BigInteger.GreatestCommonDivisor(stride, 6 * Count).IsOne, 1);
 
+    /// <summary>Gets or sets the argument for the next <see cref="LeaveCurrent"/>, if the client has a session.</summary>
+    public ulong? NextOrder { get; set; }
+
     public string Next()
     {
         _position = (_position + 1) % Count;

@@ -162,7 +162,7 @@ internal sealed partial class RowStore
     /// <summary>Gets the sum of the fingerprints of all rows, which is 0 for an empty store.</summary>
     internal ulong Digest => _digest;
 
-    private ulong FingerprintOf(int row) => RowFingerprint.Of(_rows[row], _rows.Value(row));
+    private ulong FingerprintOf(int row) => RowFingerprint.Of(_rows[row], _rows.Value(row), Meter);
 }
 
 /// <summary>Receives notifications of applied row changes.</summary>

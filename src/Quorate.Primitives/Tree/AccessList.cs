@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Quorate.Primitives.Tree;
 
 /// <summary>An immutable access control list. Unlike the number of a list, it stays valid after its last znode has changed.</summary>
@@ -30,6 +32,7 @@ internal sealed class AccessIndex
     public AccessIndex(ReadOnlySpan<byte> list)
     {
         var entries = new AclReader(list);
+        var networks = new Dictionary<IpNetwork, int>();
         var prefixes = new SortedSet<int>();
         Entries = new HashedOffsets(entries.Count);
         for (int offset = entries.Position; entries.Next(); offset = entries.Position)
@@ -37,7 +40,10 @@ internal sealed class AccessIndex
             if (entries.Scheme.SequenceEqual("ip"u8) && IpNetwork.TryParse(entries.Id, out var network))
             {
                 prefixes.Add(network.Bits);
-                Entries.Add(network.Hash, offset);
+                ref int perms = ref CollectionsMarshal.GetValueRefOrAddDefault(networks, network, out _);
+                if ((entries.Perms & ~perms) != 0) // one network has many spellings
+                    Entries.Add(network.Hash, offset);
+                perms |= entries.Perms;
             }
             else
                 Entries.Add(Identities.HashOf(entries.Scheme, entries.Id), offset);

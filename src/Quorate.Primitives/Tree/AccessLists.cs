@@ -167,7 +167,14 @@ internal sealed class AccessLists
 
         public bool Contains(int list) => ((uint)list < (uint)_low.Length || _high.ContainsKey(list)) && this[list].Bytes is not null;
 
-        public int[] Numbers() => [.. Enumerable.Range(0, _low.Length).Concat(_high.Keys).Where(Contains)];
+        public int[] Numbers()
+        {
+            var numbers = new List<int>();
+            for (int list = 0; list < _low.Length; list++)
+                if (_low[list].Bytes is not null)
+                    numbers.Add(list);
+            return [.. numbers, .. _high.Keys.Where(Contains)];
+        }
 
         public void Grow(int length)
         {

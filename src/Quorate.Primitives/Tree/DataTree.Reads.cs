@@ -95,6 +95,8 @@ internal sealed partial class DataTree
 
     private IdentitySource MemberIdentitySource => _options.IsByzantine ? IdentitySource.ByzantineMember : IdentitySource.Trusted;
 
+    public int CountBelow(int node) => node == Root ? _nodes - 1 : _children.CountBelow(node);
+
     public int ChildCount(int node) => _rows[node].Side == 0 ? 0 : _sides[_rows[node].Side].Children;
 
     public int FirstChild(int node) => _rows[node].Side == 0 ? 0 : _sides[_rows[node].Side].FirstChild;

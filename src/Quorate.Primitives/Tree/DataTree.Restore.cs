@@ -39,6 +39,7 @@ internal sealed partial class DataTree
         _index.Clear();
         _access.Clear();
         _owned.Clear();
+        _children.Clear();
         _restoredParents = [];
         _freeRow = _freeSide = _nodes = _sideCount = _indexed = 0;
         _ephemerals = _pathAndDataBytes = _nameAndDataBytes = 0;
@@ -133,7 +134,7 @@ internal sealed partial class DataTree
             int parent = _rows[node].Parent = _restoredParents[_rows[node].Parent];
             if (parent == 0)
                 return false;
-            LinkChild(parent, node);
+            _children.Link(ref Side(parent), node);
         }
         return true;
     }
@@ -160,6 +161,7 @@ internal sealed partial class DataTree
             while (next == 0 && node != Root)
             {
                 length -= _rows[node].NameLength + 1;
+                _children.CountRestored(node);
                 next = _rows[node].Next;
                 node = _rows[node].Parent;
             }

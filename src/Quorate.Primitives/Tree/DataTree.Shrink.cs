@@ -69,10 +69,11 @@ internal sealed partial class DataTree
         int children = 0;
         _index.Remove(from);
         _buckets?.Remove(from);
-        UnlinkChild(from);
+        _children.Unlink(from);
+        _children.Renumber(from, to);
         ref var row = ref _rows[to];
         row = _rows[from];
-        LinkChild(row.Parent, to);
+        _children.Link(ref Side(row.Parent), to);
         _index.Add(to);
         _buckets?.Link(to);
         if (row.Side != 0)

@@ -6,7 +6,7 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepingMachine, IConfigurableMachine, INumberingMachine
 {
-    private const int Root = 1;
+    internal const int Root = 1;
 
     /// <summary>The work of parsing, sorting and indexing an access list.</summary>
     private const int AccessWorkPerByte = 4;
@@ -20,6 +20,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     private readonly HashIndex<NodeRow> _index;
     private readonly AccessLists _access = new();
     private readonly OwnedLists _owned;
+    private readonly ChildLinks _children;
     private int _freeRow;
     private int _freeSide;
     private int _nodes;
@@ -38,6 +39,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         _quotas.IsEnforced = _options.EnforceQuota;
         _index = new HashIndex<NodeRow>(_rows);
         _owned = new OwnedLists(_sides, _rows);
+        _children = new ChildLinks(_rows, _sides);
         _pending = new PendingChanges(_access, _quotas);
         _ending = new(Comparer<int>.Create(CompareAge));
         _byName = (x, y) => Name(x).SequenceCompareTo(Name(y));
@@ -150,7 +152,8 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
             Side(node).Owner = owner;
             Own(node, owner);
         }
-        LinkChild(parent, node);
+        _children.Link(ref Side(parent), node);
+        _children.Count(node, 1);
         _index.Add(node);
         _buckets?.Add(node);
         _nodes++;
@@ -171,7 +174,8 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         _nodes--;
         _index.Remove(node);
         _buckets?.Remove(node);
-        UnlinkChild(node);
+        _children.Unlink(node);
+        _children.Count(node, -1);
         if (row.Side != 0)
         {
             long owner = _sides[row.Side].Owner;
@@ -249,38 +253,6 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
             _sides[_freeSide].OwnedPrevious = side;
         _freeSide = side;
         _sideCount--;
-    }
-
-    private void LinkChild(int parent, int node)
-    {
-        ref var side = ref Side(parent);
-        ref var row = ref _rows[node];
-        side.Children++;
-        row.Next = 0;
-        if (side.FirstChild == 0)
-        {
-            side.FirstChild = row.Previous = node;
-            return;
-        }
-        ref var first = ref _rows[side.FirstChild];
-        row.Previous = first.Previous;
-        _rows[first.Previous].Next = node;
-        first.Previous = node;
-    }
-
-    private void UnlinkChild(int node)
-    {
-        ref var row = ref _rows[node];
-        ref var side = ref _sides[_rows[row.Parent].Side];
-        side.Children--;
-        if (side.FirstChild == node)
-            side.FirstChild = row.Next;
-        else
-            _rows[row.Previous].Next = row.Next;
-        if (row.Next != 0)
-            _rows[row.Next].Previous = row.Previous;
-        else if (side.FirstChild != 0)
-            _rows[side.FirstChild].Previous = row.Previous;
     }
 
     private void Own(int node, long owner)

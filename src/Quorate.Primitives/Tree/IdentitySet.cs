@@ -40,7 +40,7 @@ internal sealed class IdentitySet
             return _lastDecision.Perms;
         int perms =
             _serial != 0 && index.LastDecision.Serial == _serial ? index.LastDecision.Perms
-            : _named.Count + (_addresses.Count * index.PrefixLengths.Length) < index.Entries.Count
+            : _named.Count + (_addresses.Count * index.PrefixLengths.Length) < new AclReader(list.Bytes).Count
                 ? MatchIdentities(list, identities, meter)
             : MatchEntries(list.Bytes, identities, meter);
         _lastDecision = (index, perms);

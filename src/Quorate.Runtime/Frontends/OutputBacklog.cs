@@ -52,7 +52,7 @@ internal sealed class OutputBacklog(ServingLimits options, TurnMeter meter)
         }
     }
 
-    /// <summary>Gets or sets the memory of late events, which their clients share.</summary>
+    /// <summary>Gets or sets the memory of late events and of old rows, which their clients share.</summary>
     public long SharedBytes { get; set; }
 
     /// <summary>Gets the bytes by which a client may fall behind for lack of turns, before applying waits for its events.</summary>
@@ -99,11 +99,15 @@ internal sealed class OutputBacklog(ServingLimits options, TurnMeter meter)
 
     /// <summary>
     /// Disconnects the clients that have been stalled the longest, preferring the larger backlog, until the rest fits. Only those with
-    /// output from earlier turns count as stalled.
+    /// output from earlier turns count as stalled, and one that holds less than half of an equal share is not the cause.
     /// </summary>
     private void DisconnectStalled(long unshared)
     {
-        var stalled = _clients.Where(static c => c.LeftBytes > 0).OrderBy(static c => c.ReadAt).ThenByDescending(static c => c.UnreadBytes);
+        long modest = _maxBytes / 2 / Math.Max(1, _clients.Count);
+        var stalled = _clients
+            .Where(c => c.LeftBytes > 0 && c.UnreadBytes + c.SharedBytes > modest)
+            .OrderBy(static c => c.ReadAt)
+            .ThenByDescending(static c => c.UnreadBytes);
         foreach (var client in stalled.TakeWhile(_ => unshared + SharedBytes > _maxBytes))
         {
             unshared -= client.UnreadBytes;

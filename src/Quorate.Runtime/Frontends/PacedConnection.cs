@@ -122,6 +122,9 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Gets the size of its late events, whose memory all clients share.</summary>
     private protected virtual long LateEventBytes => 0;
 
+    /// <summary>Gets all shared memory that it keeps alive.</summary>
+    internal virtual long SharedBytes => LateEventBytes;
+
     /// <summary>Gets whether output was deferred. <see cref="CatchUp"/> is called when the client has read enough.</summary>
     private protected virtual bool IsBehind => false;
 
@@ -168,8 +171,6 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         else
             _sessions.Touch(this);
     }
-
-    // ---- Closing
 
     public override void Disconnect(string reason) => Disconnect(Severity.Info, reason);
 

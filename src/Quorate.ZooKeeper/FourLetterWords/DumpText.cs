@@ -25,7 +25,7 @@ internal sealed class DumpText(ZooKeeperFrontend frontend, ISessions sessions) :
         _node;
 
     /// <summary>The next node to be listed may be deleted between slices.</summary>
-    public override bool ObservesAllDeletes => true;
+    public override long? ObservedSession => AllSessions;
 
     public override void Removing(DataTree tree, int row)
     {

@@ -254,21 +254,7 @@ internal sealed class ConnectionReads(ReplyingConnection client, ConnectionIdent
     /// <summary>Answers getAllChildrenNumber. ZooKeeper keeps the root under "" and "/" and counts the latter below the former.</summary>
     private void CountBelow(int xid, int node, bool isEmptyPath)
     {
-        var tree = _frontend.Tree;
-        int count = 0;
-        int at = node;
-        if (tree.ParentOf(node) == 0)
-            count = tree.NodeCount - (isEmptyPath ? 0 : 1);
-        else
-            while (count <= LongAnswer.ManyRows && (at = tree.NextInSubtree(at, node)) != 0)
-                count++;
-        if (count > LongAnswer.ManyRows && tree.ParentOf(node) != 0)
-        {
-            var answer = new LongCount(node);
-            answer.SetHeader(xid, client.LastZxid);
-            client.AddLongResponse(answer);
-            return;
-        }
+        int count = _frontend.Tree.CountBelow(node) + (isEmptyPath ? 1 : 0);
         int frame = client.BeginReply(xid);
         client.Out.JuteInt(count);
         client.EndReply(frame);

@@ -53,6 +53,8 @@ internal abstract class ReplyingConnection(ZooKeeperFrontend frontend, Connectio
 
     private bool HasDeferred => _deferred is { IsEmpty: false };
 
+    internal sealed override long SharedBytes => LateEventBytes + (_deferred?.Answers is [var first, ..] ? first.PinnedBytes : 0);
+
     private protected sealed override long BehindBytes => _deferred?.Bytes ?? 0;
 
     private protected sealed override long LateEventBytes => _lateEvents?.Bytes ?? 0;

@@ -38,11 +38,11 @@ internal sealed class ZooKeeperFrontend : IFrontend
         Options = options;
         _ensemble = ensemble;
         ReadOnly = readOnly is null ? null : new ReadOnlySessions(readOnly, sessions);
-        Long = new LongAnswers(tree);
         Pages = new ChildWindows(tree);
         Digests = new Digests(tree);
         Kerberos = options.Authentication.Kerberos is { } kerberos ? new KerberosLogins(kerberos) : null;
         Shares = new ClientResources(options, eventLog, sessions.Meter);
+        Long = new LongAnswers(tree, Shares.Backlog);
         Watches = new WatchTable(sessions.Meter, Shares.Memory);
         Events = new EventDispatcher(this, sessions.Meter);
         FourLetters = new FourLetterWords(this, sessions, metrics);

@@ -15,6 +15,8 @@ internal abstract class LongAnswer
     /// <summary>The size up to which a response is written at once, regardless of unsent output.</summary>
     public const int ShortBytes = 64 * 1024;
 
+    public const long AllSessions = 0;
+
     /// <summary>
     /// Gets the zxid of the reply and of the state that it shows. Later changes are newer than what the client has seen, so none is missed
     /// after a reconnect.
@@ -29,14 +31,17 @@ internal abstract class LongAnswer
     /// <summary>Gets the memory that the response retains, excluding its output.</summary>
     public virtual long HeldBytes => 0;
 
+    /// <summary>Gets the memory that the response keeps alive, but may share with others.</summary>
+    public virtual long PinnedBytes => 0;
+
     /// <summary>Gets whether so many changes wait for the response that catching up would take a large part of its next slice.</summary>
     public virtual bool IsFallingBehind => false;
 
     /// <summary>Gets whether the response exceeds the 32-bit frame length and cannot be sent.</summary>
     public bool IsTooLong { get; protected set; }
 
-    /// <summary>Gets whether the response must be notified of every deletion in the tree.</summary>
-    public virtual bool ObservesAllDeletes => false;
+    /// <summary>Gets the session whose ephemeral nodes the response lists, or <see cref="AllSessions"/>.</summary>
+    public virtual long? ObservedSession => null;
 
     public void SetHeader(int xid, long zxid)
     {
@@ -50,7 +55,7 @@ internal abstract class LongAnswer
     /// <summary>Requests the old state of the rows that the response still needs, if it is not complete after its first slice.</summary>
     public virtual void Observe(RowChanges changes) { }
 
-    /// <summary>Called before a row is deleted, if <see cref="ObservesAllDeletes"/>.</summary>
+    /// <summary>Called before an ephemeral node of the <see cref="ObservedSession"/> is deleted.</summary>
     public virtual void Removing(DataTree tree, int row) { }
 
     /// <summary>Prepares the response for reuse.</summary>

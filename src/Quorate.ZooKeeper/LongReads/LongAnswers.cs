@@ -1,15 +1,16 @@
 using Quorate.Primitives.Tree;
+using Quorate.Runtime.Frontends;
 
 namespace Quorate.ZooKeeper;
 
 /// <summary>
 /// Forwards tree changes to the long responses in progress on all connections. A change to a row that none needs costs one lookup.
 /// </summary>
-internal sealed class LongAnswers(DataTree tree)
+internal sealed class LongAnswers(DataTree tree, OutputBacklog backlog)
 {
     private readonly HashSet<LongAnswer> _all = [];
-    private readonly List<LongAnswer> _deleteObservers = [];
-    private readonly RowChanges _changes = new(tree);
+    private readonly Dictionary<long, List<LongAnswer>> _bySession = [];
+    private readonly RowChanges _changes = new(tree, backlog);
 
     public int Count => _all.Count;
 
@@ -17,16 +18,16 @@ internal sealed class LongAnswers(DataTree tree)
     {
         _all.Add(answer);
         answer.Observe(_changes);
-        if (answer.ObservesAllDeletes)
-            _deleteObservers.Add(answer);
+        if (answer.ObservedSession is { } session && !_bySession.TryAdd(session, [answer]))
+            _bySession[session].Add(answer);
     }
 
     public void Remove(LongAnswer answer)
     {
         if (!_all.Remove(answer))
             return;
-        if (answer.ObservesAllDeletes)
-            _deleteObservers.Remove(answer);
+        if (answer.ObservedSession is { } session && _bySession[session].Remove(answer) && _bySession[session].Count == 0)
+            _bySession.Remove(session);
         if (_all.Count == 0)
             _changes.Clear();
     }
@@ -42,8 +43,18 @@ internal sealed class LongAnswers(DataTree tree)
         if (_all.Count == 0)
             return;
         _changes.Removing(row);
-        tree.Meter.Spend((long)Work.Visit * _deleteObservers.Count);
-        foreach (var answer in _deleteObservers)
+        if (_bySession.Count == 0 || !NodeOwner.IsSession(tree.OwnerOf(row)))
+            return;
+        Notify(tree.OwnerOf(row), row);
+        Notify(LongAnswer.AllSessions, row);
+    }
+
+    private void Notify(long session, int row)
+    {
+        if (!_bySession.TryGetValue(session, out var answers))
+            return;
+        tree.Meter.Spend((long)Work.Visit * answers.Count);
+        foreach (var answer in answers)
             answer.Removing(tree, row);
     }
 }

@@ -9,7 +9,7 @@ internal sealed class LongEphemerals(DataTree tree) : LongAnswer
     private bool _begun;
 
     public override long HeldBytes => _list.HeldBytes;
-    public override bool ObservesAllDeletes => true;
+    public override long? ObservedSession => _list.Session;
 
     public void Begin(long session, ReadOnlySpan<byte> prefix) => _list.BeginEphemerals(session, prefix, Zxid);
 

@@ -44,8 +44,9 @@ internal sealed class LongRead : LongAnswer
     private RowChanges? _changes;
     private RowChanges.Link? _seen;
 
-    public override long HeldBytes =>
-        _keptBytes + (_changes?.Last.Position - _seen?.Position ?? 0) + (_parts.Length > 1024 ? _parts.Length * 128L : 0);
+    public override long HeldBytes => _keptBytes + (_parts.Length > 1024 ? _parts.Length * 128L : 0);
+
+    public override long PinnedBytes => _changes?.Last.Position - _seen?.Position ?? 0;
 
     public override bool IsFallingBehind => _changes?.Last.Number - _seen?.Number > ManyRows;
 
@@ -137,7 +138,7 @@ internal sealed class LongRead : LongAnswer
 
     public override void Observe(RowChanges changes)
     {
-        (_changes, _seen) = (changes, changes.Last);
+        (_changes = changes).Move(ref _seen, changes.Last);
         for (int i = _written; i < _count; i++)
         {
             if (_parts[i].Row != 0)
@@ -150,7 +151,8 @@ internal sealed class LongRead : LongAnswer
     public override void Reset()
     {
         base.Reset();
-        (_changes, _seen) = (null, null);
+        _changes?.Move(ref _seen, null);
+        _changes = null;
         for (int i = 0; i < _count; i++)
         {
             if (_parts[i].Children is { } list && _spare.Count < 16 && _lists.Remove(list.Parent))
@@ -173,7 +175,7 @@ internal sealed class LongRead : LongAnswer
     /// <summary>Retains what the response needs from the changes since its last slice. Returns false if the budget ends first.</summary>
     private bool CatchUp(ref long left)
     {
-        for (; _seen?.Next is { } change && left > 0; _seen = change)
+        for (; _seen?.Next is { } change && left > 0; _changes!.Move(ref _seen, change))
         {
             left -= Work.Lookup;
             if (change.Data is not null)

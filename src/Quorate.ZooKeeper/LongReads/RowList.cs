@@ -18,8 +18,7 @@ internal sealed class RowList(DataTree tree)
     private readonly ByteWriter _path = new();
     private int[] _rows = [],
         _merged = [];
-    private long _zxid,
-        _session;
+    private long _zxid;
     private byte[] _prefix = [];
     private int _next,
         _written;
@@ -34,6 +33,9 @@ internal sealed class RowList(DataTree tree)
 
     /// <summary>The node whose children these are; 0 for ephemeral nodes.</summary>
     public int Parent { get; private set; }
+
+    /// <summary>Gets the session whose ephemeral nodes these are.</summary>
+    public long Session { get; private set; }
 
     /// <summary>Gets the number of names. Like <see cref="Bytes"/>, it is final when <see cref="Gather"/> has completed.</summary>
     public int Count { get; private set; }
@@ -55,7 +57,7 @@ internal sealed class RowList(DataTree tree)
     {
         Begin(tree.FirstEphemeral(session), zxid);
         Parent = 0;
-        _session = session;
+        Session = session;
         _prefix = prefix.ToArray();
     }
 
@@ -96,11 +98,9 @@ internal sealed class RowList(DataTree tree)
         return true;
     }
 
-    /// <summary>Called for a list of ephemeral nodes before any row is deleted.</summary>
+    /// <summary>Called before an ephemeral node of the <see cref="Session"/> is deleted.</summary>
     public void RemovingEphemeral(int row)
     {
-        if (tree.Stat(row).EphemeralOwner != _session)
-            return;
         _path.Clear();
         tree.WritePath(row, _path);
         tree.Meter.Spend(Work.Lookup + _path.Length);

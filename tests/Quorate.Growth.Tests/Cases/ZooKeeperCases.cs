@@ -26,7 +26,7 @@ internal static class ZooKeeperCases
             PerChild(OpCode.AddWatch, static path => [path, RecursiveWatch]),
             Listing(OpCode.GetChildren, Parent, true),
             Listing(OpCode.GetChildren2, Parent, true),
-            Listing(OpCode.GetAllChildrenNumber, Parent),
+            PerChild(OpCode.GetAllChildrenNumber, static _ => [Parent]),
             Listing(OpCode.GetEphemerals, Parent),
             PerPart(OpCode.Multi, OpCode.Create, static path => Node(path + "x", Ephemeral)),
             PerPart(OpCode.Multi, OpCode.Delete, static path => [path, AnyVersion]),

@@ -73,6 +73,7 @@ internal static class TreeText
             );
             int[] children = tree.SortedChildren(node).ToArray();
             Assert.Equal(tree.ChildCount(node), children.Length);
+            Assert.Equal(children.Sum(child => 1 + tree.CountBelow(child)), tree.CountBelow(node));
             int siblings = 0;
             for (int child = tree.FirstChild(node); child != 0; child = tree.NextSibling(child))
                 siblings++;

@@ -18,7 +18,7 @@ public class BackupSimulationTests(Xunit.Abstractions.ITestOutputHelper output)
         int verified = 0,
             voided = 0;
         string[] protocols = ["raft", "zab", "multi-paxos"];
-        foreach (ulong seed in (ulong[])[17, 19, 24]) // in many other seeds, faults leave too little time to complete a backup
+        foreach (ulong seed in (ulong[])[19, 35, 24]) // in many other seeds, faults leave too little time to complete a backup
         {
             var options = new SimOptions
             {

@@ -106,9 +106,9 @@ public sealed class SharedConnectionTests
             cluster,
             1,
             "alias1:2181",
-            "other1:2181",
             "alias2:2181",
             "other2:2181",
+            "other1:2181",
             "alias3:2181",
             "other3:2181"
         );
