@@ -38,25 +38,30 @@ public class TurnTests
     [Fact]
     public void A_write_that_follows_the_end_of_a_large_session_finds_its_entries_deleted()
     {
-        var cluster = new TypedCluster(3, turnWork: 100_000);
+        var cluster = new TypedCluster(3, gate: new AccessGate(), turnWork: 100_000);
         var (owner, other) = (cluster.Connect(cluster.Leader), cluster.Connect(cluster.Leader));
         owner.Changed(1, "M", [.. Enumerable.Range(0, 20).Select(static key => ($"k{key:D2}", (string?)"~owned"))]);
 
-        owner.Bye();
-        cluster.Network.Run(1);
-        other.Command(1, 0, PrimitiveKind.Map, "M", (byte)DataOperation.Change, static w =>
-        {
-            default(FenceMark).Write(w);
-            w.Int32(1);
-            new DataChange
-            {
-                Action = DataAction.Set,
-                Condition = DataCondition.IsAbsent,
-                Key = "k00"u8,
-            }.Write(w);
-        });
+        Assert.Equal(AnswerCode.No, Add(other, number: 1));
 
-        Assert.Equal(AnswerCode.Done, other.AwaitAnswer(1));
+        owner.Bye();
+
+        Assert.Equal(AnswerCode.Done, Add(other, number: 2));
+
+        static AnswerCode Add(RawClient client, long number)
+        {
+            client.Command(number, number - 1, PrimitiveKind.Map, "M", (byte)DataOperation.Change, static w =>
+            {
+                default(FenceMark).Write(w);
+                new DataChange
+                {
+                    Action = DataAction.Set,
+                    Condition = DataCondition.IsAbsent,
+                    Key = "k00"u8,
+                }.WriteAsList(w);
+            });
+            return client.AwaitAnswer(number);
+        }
     }
 
     [Fact]
