@@ -51,7 +51,7 @@ internal sealed class ServedWorld : IMemberWorld
         _options = options;
         Trace = new Trace(options.Line) { Timeline = options.Timeline };
         _seed = seed;
-_prng = new Prng(seed ^ 0x5E12_7ED0);
+        _prng = new Prng(seed ^ 0x5E12_7ED0);
         _seeds = new Prng(seed ^ 0x5EED);
         Plan = new ServedPlan(ref _prng);
         SharesConnections = ClientSessions.AreSharedIn(seed);
