@@ -12,7 +12,7 @@ public class PartitionRecoveryTests
     public void A_raft_partition_that_regains_its_quorum_needs_no_recovery() => new PartitionRecoverySimulation("raft", 29).Run();
 
     /// <summary>Two of four voters are lost, and the leader proposes a configuration of three that can never be chosen.</summary>
-    [Theory, InlineData(212), FullData(215)]
+    [Theory, InlineData(232), FullData(234)]
     public void A_configuration_that_was_only_proposed_does_not_prevent_the_recovery(ulong seed)
     {
         var simulation = new PartitionRecoverySimulation("multi-paxos", seed) { ChecksRefusal = false };
