@@ -136,6 +136,11 @@ public sealed class Relay : IAsyncDisposable
         }
         lock (_open)
         {
+            if (!IsOpen)
+            {
+                client.Close(0); // a cut while the target was being connected has missed this connection
+                return;
+            }
             _open.AddRange([client, target]);
             Connections++;
         }
