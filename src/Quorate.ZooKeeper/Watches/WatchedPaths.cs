@@ -20,10 +20,10 @@ internal struct WatchedPath : IHashed
     public ulong Hash { get; init; }
 
     public readonly bool Has(WatchModes modes) =>
-        (OneShot > 0 && modes.HasFlag(WatchModes.Data))
-        || (Child > 0 && modes.HasFlag(WatchModes.Child))
-        || (Persistent > 0 && modes.HasFlag(WatchModes.Persistent))
-        || (Recursive > 0 && modes.HasFlag(WatchModes.Recursive));
+        (OneShot > 0 && (modes & WatchModes.Data) != 0)
+        || (Child > 0 && (modes & WatchModes.Child) != 0)
+        || (Persistent > 0 && (modes & WatchModes.Persistent) != 0)
+        || (Recursive > 0 && (modes & WatchModes.Recursive) != 0);
 }
 
 /// <summary>
@@ -56,7 +56,7 @@ internal sealed class WatchedPaths
     /// <summary>Pushes the ancestors that are watched recursively, from the root down, and then the path if it has these modes.</summary>
     public void FindWatched(ReadOnlySpan<byte> path, WatchModes modes, Stack<(int Path, WatchModes Modes)> into)
     {
-        ulong hash = HashOf(path, _recursive > 0 && modes.HasFlag(WatchModes.Recursive) ? into : null);
+        ulong hash = HashOf(path, _recursive > 0 && (modes & WatchModes.Recursive) != 0 ? into : null);
         Push(Find(path, hash), modes, into);
     }
 
@@ -93,7 +93,7 @@ internal sealed class WatchedPaths
         path.Recursive += Change(WatchModes.Recursive);
         _recursive += Change(WatchModes.Recursive);
 
-        int Change(WatchModes mode) => (after.HasFlag(mode) ? 1 : 0) - (before.HasFlag(mode) ? 1 : 0);
+        int Change(WatchModes mode) => ((after & mode) != 0 ? 1 : 0) - ((before & mode) != 0 ? 1 : 0);
     }
 
     /// <param name="ancestors">Receives the ancestors that are watched recursively, unless it is null.</param>
