@@ -23,4 +23,7 @@ internal static class Work
 
     /// <summary>Opening or closing a connection or a session.</summary>
     public const int Connection = 4_096;
+
+    /// <summary>Starting a partition.</summary>
+    public const int Partition = 65_536;
 }

@@ -6,15 +6,18 @@ namespace Quorate.Primitives;
 /// The state of a partition at one log position. It interleaves the snapshot slices of the tree and the row store. Several can exist at
 /// once, so a backup neither waits for the member's own snapshots nor delays them.
 /// </summary>
-internal sealed class FrozenState(DataTree tree, RowStore store, ByteWriter firstSlice)
+internal sealed class FrozenState(DataTree tree, RowStore store, ByteWriter firstSlice, int firstBytes = int.MaxValue)
 {
     /// <summary>Once the row store's preimages reach this size, they are written before the tree's next slice.</summary>
     private const int MaxAhead = 256 * 1024;
 
-    private readonly FrozenRows _nodes = tree.Freeze(firstSlice);
+    private readonly FrozenTree _nodes = tree.Freeze(firstSlice, firstBytes);
     private readonly FrozenRows? _rows = store.Count == 0 ? null : store.Freeze();
     private readonly (ulong Digest, int Count) _header = (store.Digest, store.Count);
     private bool _isHeaderWritten;
+
+    /// <inheritdoc cref="FrozenTree.LackingBytes"/>
+    public int LackingBytes => _nodes.LackingBytes;
 
     /// <summary>Gets the size of the rows that have changed and are not in a slice yet.</summary>
     public long AheadBytes => _nodes.AheadBytes + (_rows?.AheadBytes ?? 0);
@@ -25,7 +28,7 @@ internal sealed class FrozenState(DataTree tree, RowStore store, ByteWriter firs
     /// <summary>Appends about the specified number of bytes. Returns true if they were the last.</summary>
     public bool WriteSlice(int bytes, ByteWriter into)
     {
-        if (_rows is null || (!_nodes.IsWritten && _rows.AheadBytes < MaxAhead))
+        if (_rows is null || LackingBytes > 0 || (!_nodes.IsWritten && _rows.AheadBytes < MaxAhead))
             return _nodes.Write(bytes, into) && _rows is not { IsWritten: false };
         int start = into.Length;
         into.Int32(RowStore.SliceMark);

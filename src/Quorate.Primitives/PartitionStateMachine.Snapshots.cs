@@ -10,14 +10,17 @@ internal sealed partial class PartitionStateMachine
     private HistorySnapshot? _history;
     private bool _areRowsWritten;
 
-    public void BeginSnapshot(ByteWriter firstSlice)
+    public void BeginSnapshot(ByteWriter firstSlice) => BeginSnapshot(firstSlice, int.MaxValue);
+
+    public int BeginSnapshot(ByteWriter firstSlice, int bytes)
     {
         AbandonSnapshot();
-        _snapshot = new FrozenState(tree, Store, firstSlice);
+        _snapshot = new FrozenState(tree, Store, firstSlice, bytes);
         bool hasHistory = HistoryBytes > 0;
         Mutants.Swap(Mutant.HistoryLeftOutOfSnapshot, ref hasHistory, false);
         _history = hasHistory ? new HistorySnapshot(Store.History) : null;
         _areRowsWritten = false;
+        return _snapshot.LackingBytes;
     }
 
     public bool WriteSnapshotSlice(int bytes, ByteWriter into)
@@ -42,20 +45,22 @@ internal sealed partial class PartitionStateMachine
         Store.BeginRestore();
     }
 
-    public bool RestoreSlice(ReadOnlySpan<byte> slice)
+    public bool RestoreSlice(ReadOnlySpan<byte> slice) => RestoreSome(slice, int.MaxValue) >= 0;
+
+    public int RestoreSome(ReadOnlySpan<byte> slice, int bytes)
     {
         var r = new ByteReader(slice);
+        int taken = 0;
         while (r.Int32() is (RowStore.SliceMark or HistorySnapshot.SliceMark) and var mark && r.Ok)
         {
             var piece = r.Sized();
             if (r.Failed || !(mark == RowStore.SliceMark ? Store.RestoreSlice(piece) : HistorySnapshot.Restore(piece, Store.History)))
-                return false;
+                return -1;
+            taken = slice.Length - r.Remaining;
             if (r.AtEnd)
-                return true;
-            slice = r.Bytes(r.Remaining);
-            r = new ByteReader(slice);
+                return taken;
         }
-        return tree.RestoreSlice(slice);
+        return tree.RestoreSome(slice[taken..], bytes) is >= 0 and var restored ? taken + restored : -1;
     }
 
     public bool EndRestore() => tree.EndRestore() && Store.EndRestore();

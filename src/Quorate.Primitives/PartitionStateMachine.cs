@@ -78,13 +78,20 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
         Store.ResetPending();
     }
 
-    public void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, IApplySink sink, ByteWriter result)
-    {
-        if (transaction.Length > 0 && transaction[0] == RowStore.TransactionMark)
-            Store.Apply(context, transaction, result);
-        else
-            tree.Apply(context, transaction, sink, result);
-    }
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, IApplySink sink, ByteWriter result) =>
+        ApplySome(context, transaction, 0, long.MaxValue, sink, result);
+
+    public int ApplySome(
+        in ApplyContext context,
+        ReadOnlySpan<byte> transaction,
+        int position,
+        long maxWork,
+        IApplySink sink,
+        ByteWriter result
+    ) =>
+        transaction is [RowStore.TransactionMark, ..]
+            ? Store.ApplySome(context, transaction, position, maxWork, result)
+            : tree.ApplySome(context, transaction, position, maxWork, sink, result);
 
     public void ApplySessionEnd(in ApplyContext context, long session, IApplySink sink) =>
         ApplySessionEnd(context, session, sink, int.MaxValue);

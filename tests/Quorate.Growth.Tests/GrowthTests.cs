@@ -31,6 +31,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
                 ExpiryCases.All,
                 ReconnectCases.All,
                 ConcurrentReadCases.All,
+                StoredDataCases.All,
                 LimitCases.All,
             ]
     )

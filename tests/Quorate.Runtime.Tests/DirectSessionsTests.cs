@@ -37,7 +37,7 @@ public class DirectSessionsTests
     private void AddSlots(int slots)
     {
         for (; slots > 0; slots--)
-            _node.Sessions.BeginEntry(_cluster.Append(EntryKind.Noop, []), 1);
+            _node.Sessions.BeginBatch(_cluster.Append(EntryKind.Noop, []), 1);
     }
 
     private DirectAnswer? Order(Envelope envelope)

@@ -34,6 +34,8 @@ internal sealed record Scenario(string Name, string Title, Func<Trial, Task> Run
             WatchScenarios.DeepPath(levels: Size(4000), writes: Size(125)),
             WatchScenarios.MapBatch(watchers: Size(1000), entries: Size(5000)),
             WatchScenarios.Subtree(watchers: Size(1000), znodes: Size(5000), heapMiB: 384),
+            StoredDataScenarios.DeleteLarge(znodes: Size(3000), kibibytes: 100),
+            StoredDataScenarios.BackUpLists(lists: Size(200_000)),
             SessionScenarios.Close(ephemerals: Size(500_000)),
             SessionScenarios.ExpireEphemerals(sessions: Size(1000), ephemerals: Size(300)),
             SessionScenarios.ExpireLocks(clients: Size(1000), locks: Size(100)),

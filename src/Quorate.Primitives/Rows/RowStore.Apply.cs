@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using Quorate.Primitives.Transactions;
 using Quorate.Primitives.Tree;
-using Quorate.Wire;
 
 namespace Quorate.Primitives;
 
@@ -16,39 +15,51 @@ internal sealed partial class RowStore
     /// <summary>Gets the number of changes that found their row in an unexpected state, which indicates a bug in prepare.</summary>
     internal long Mismatches { get; private set; }
 
-    internal void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, ByteWriter result)
+    /// <inheritdoc cref="ISlicedMachine.ApplySome"/>
+    internal int ApplySome(in ApplyContext context, ReadOnlySpan<byte> transaction, int position, long maxWork, ByteWriter result)
     {
         var r = new ByteReader(transaction);
-        r.Byte();
-        long version = r.Int64();
-        long number = r.Int64();
-        long confirmed = r.Int64();
-        var answer = r.Sized();
-        var scope = r.Sized();
-        bool counts = version == context.Zxid;
-        bool waits = version == PostponedVersion;
-        bool changes = !r.AtEnd;
+        var header = TransactionHeader.Read(ref r);
+        bool counts = header.Version == context.Zxid;
         Mutants.Swap(Mutant.SpaceVersionUnchecked, ref counts, true);
+        if (position > 0)
+            r = new ByteReader(transaction[position..]);
+        else
+            BeginApply(context, counts);
+        for (long began = Meter.Total; counts && !r.AtEnd && r.Ok; )
+        {
+            if (Meter.Total - began > maxWork && header.MayBeDivided)
+                return transaction.Length - r.Remaining;
+            ApplyChange(context.Zxid, header.Scope, ref r);
+        }
+        if (r.Failed)
+            throw new InvariantException("Space.Transaction", $"index {context.Index}: {transaction.Length} bytes are not a transaction");
+        EndApply(context, header, counts);
+        if (context.WantsResult)
+            header.WriteResult(counts, result);
+        return 0;
+    }
+
+    private void BeginApply(in ApplyContext context, bool counts)
+    {
         if (counts && !WasUsed)
             Insert(RowKeys.WasUsed, default, context.Zxid, context.Zxid, 0, RowFlags.None);
         EndProvisionalBranch(context);
-        while (counts && !r.AtEnd && r.Ok)
-            ApplyChange(context.Zxid, scope, ref r);
+    }
+
+    private void EndApply(in ApplyContext context, in TransactionHeader header, bool counts)
+    {
         if (History is { Interests: > 0, Lineage.Current: 0 })
             BeginBranch(context.Zxid - 1, context.TimeMillis);
-        if (r.Failed)
-            throw new InvariantException("Space.Transaction", $"index {context.Index}: {transaction.Length} bytes are not a transaction");
-        if (!counts && !waits)
+        if (!counts && !header.IsPostponed)
             Skip();
         else if (counts && context.Session != 0)
-            RecordAnswer(context, number, confirmed, changes || IsKeptUnchanged(answer) ? answer : default);
-        if (!context.WantsResult)
-            return;
-        result.Int64(number);
-        if ((counts || waits) && answer.Length > 0)
-            result.Bytes(answer);
-        else
-            result.Byte((byte)(counts ? AnswerCode.Done : AnswerCode.Busy));
+            RecordAnswer(
+                context,
+                header.Number,
+                header.Confirmed,
+                header.HasChanges || IsKeptUnchanged(header.Answer) ? header.Answer : default
+            );
     }
 
     /// <inheritdoc cref="IIdIssuingMachine.SetFirstEpoch"/>

@@ -9,16 +9,13 @@ namespace Quorate.Primitives;
 /// version, which apply checks.
 /// <code>
 /// transaction: Byte mark; Int64 version; Int64 number (0: none); Int64 confirmed; Sized answer; Sized scope; then changes
-/// One whose version is <see cref="PostponedVersion"/> changes nothing, and its number stays free: the answer is Locked or Unconfirmed.
+/// A postponed transaction changes nothing, and its number stays free: the answer is Locked or Unconfirmed.
 /// change: Byte what; Sized key, relative to the scope unless WholeKey is set; Sized value with Value; Int64 owner, Bool tells its end with
 /// Owner or New; Int64 when it ends and Int64 its time to live with End
 /// </code>
 /// </summary>
 internal sealed partial class RowStore
 {
-    /// <summary>The version that marks a postponed transaction.</summary>
-    private const long PostponedVersion = -1;
-
     /// <summary>The first byte of the store's transactions. No transaction of the tree begins with it.</summary>
     internal const byte TransactionMark = 0xF0;
 
@@ -211,7 +208,7 @@ internal sealed partial class RowStore
     private void Write(in PrepareContext context, long number, long confirmed, ByteWriter transaction)
     {
         transaction.Byte(TransactionMark);
-        transaction.Int64(_isPostponed ? PostponedVersion : context.Zxid);
+        transaction.Int64(_isPostponed ? TransactionHeader.PostponedVersion : context.Zxid);
         transaction.Int64(number);
         transaction.Int64(confirmed);
         transaction.Sized(_answer.Written);

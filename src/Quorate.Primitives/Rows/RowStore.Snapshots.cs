@@ -33,7 +33,7 @@ internal sealed partial class RowStore : IEncodedRows
             return;
 #endif
         for (int i = 0; i < _frozen.Count; i++)
-            _frozen[i].BeforeChange(row);
+            Meter.Spend(_frozen[i].BeforeChange(row));
     }
 
     private void CreatedDuringSnapshot(int row)

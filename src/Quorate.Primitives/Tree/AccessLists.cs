@@ -1,12 +1,10 @@
-using System.Runtime.CompilerServices;
-
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
 /// Interns access control lists by number, with reference counts held by rows and pending changes. An unreferenced list is freed and its
 /// number is reused, so a number is valid only while it is held. Numbers are local to a replica; replicas compare hashes.
 /// </summary>
-internal sealed class AccessLists
+internal sealed class AccessLists : IEncodedRows
 {
     /// <summary>The list that grants world:anyone all permissions. It is never freed.</summary>
     public const int Open = 1;
@@ -14,39 +12,44 @@ internal sealed class AccessLists
     /// <summary>The list of the config node, which lets world:anyone read. It is never freed.</summary>
     public const int ReadOnly = 2;
 
-    private const ulong HashSeed = 0xAC1;
-    private const int MaxLists = 1 << 26;
-    private ListTable _lists = new();
-    private int[] _buckets = new int[8];
-    private int _limit;
-    private int _free;
-    private int _next; // every lower number is in use or in the free list
+    /// <summary>The bytes that precede a list in a snapshot: its number and its length.</summary>
+    public const int HeaderBytes = 8;
 
-    public AccessLists() => Clear();
+    private const ulong HashSeed = 0xAC1;
+    private const int ChunkLists = 256;
+
+    private readonly StructPool<Slot> _slots = new();
+    private readonly HashIndex<Slot> _index;
+    private readonly List<AccessList[]> _chunks = [];
+    private readonly List<FrozenRows> _frozen = [];
+    private int _free;
+
+    public AccessLists()
+    {
+        _index = new HashIndex<Slot>(_slots);
+        Clear();
+    }
 
     public int Count { get; private set; }
 
     public long Bytes { get; private set; }
 
-    /// <summary>One more than the highest number in use.</summary>
-    public int Limit => _limit;
+    /// <summary>Gets the size of all lists in a snapshot.</summary>
+    public long EncodedBytes => Bytes + (long)HeaderBytes * Count;
 
-    /// <summary>Lists the numbers that are in use, in ascending order.</summary>
-    public int[] Numbers() => _lists.Numbers();
+    public bool IsInUse(int row) => _slots.IsCovered(row) && _slots[row].Holders > 0;
 
-    public bool IsLive(int list) => _lists.Contains(list);
+    public byte[] BytesOf(int list) => ListAt(list).Bytes;
 
-    public byte[] BytesOf(int list) => _lists[list].Bytes!;
+    public ulong HashOf(int list) => _slots[list].Hash;
 
-    public ulong HashOf(int list) => _lists[list].Hash;
+    public ref readonly AccessList this[int list] => ref ListAt(list);
 
-    public ref readonly AccessList this[int list] => ref _lists[list].Entries;
-
-    public void Hold(int list) => _lists[list].Holders++;
+    public void Hold(int list) => _slots[list].Holders++;
 
     public void Release(int list)
     {
-        if (--_lists[list].Holders == 0)
+        if (--_slots[list].Holders == 0)
             Remove(list);
     }
 
@@ -54,97 +57,67 @@ internal sealed class AccessLists
     public int Intern(ReadOnlySpan<byte> bytes)
     {
         ulong hash = Hash64.Of(bytes, HashSeed);
-        for (int i = _buckets[(int)hash & _buckets.Length - 1]; i != 0; i = _lists[i].Next)
+        int probe = 0;
+        while (_index.Find(hash, ref probe) is not 0 and var list)
         {
-            if (_lists[i].Hash != hash || !bytes.SequenceEqual(_lists[i].Bytes))
+            if (!bytes.SequenceEqual(BytesOf(list)))
                 continue;
-            _lists[i].Holders++;
-            return i;
+            Hold(list);
+            return list;
         }
-        int list = _free;
-        if (list != 0)
-            _free = _lists[list].Next;
-        else
-        {
-            while (IsLive(_next))
-                _next++;
-            list = _next++;
-        }
-        Enter(list, bytes.ToArray(), hash);
-        _lists[list].Holders = 1;
-        return list;
+        return Add(bytes.ToArray(), hash);
     }
 
     public void Clear()
     {
-        _lists = new();
-        _buckets = new int[8];
-        _limit = _next = 1;
+        while (_frozen.Count > 0)
+            _frozen[^1].Abandon();
+        _slots.Clear();
+        _index.Clear();
+        _chunks.Clear();
         _free = Count = 0;
         Bytes = 0;
         Intern(Canonical(TreePerms.All));
         Intern(Canonical(TreePerms.Read));
     }
 
-    /// <summary>Restores a list under its number from the snapshot, without references.</summary>
-    public bool Restore(int list, ReadOnlySpan<byte> bytes)
+    /// <summary>Returns a view of the lists as they are now.</summary>
+    public FrozenRows Freeze() => new(this, _slots.Limit, _frozen);
+
+    public void Encode(int row, ByteWriter into)
     {
-        if (list <= ReadOnly)
-            return IsLive(list) && bytes.SequenceEqual(_lists[list].Bytes);
-        if (list >= MaxLists || IsLive(list))
-            return false;
-        Enter(list, bytes.ToArray(), Hash64.Of(bytes, HashSeed));
-        return true;
+        into.Int32(row);
+        into.Sized(BytesOf(row));
     }
 
-    /// <summary>Ends a restore by freeing unreferenced lists.</summary>
-    public void EndRestore()
-    {
-        foreach (int list in _lists.Numbers())
-            if (_lists[list].Holders == 0)
-                Remove(list);
-    }
+    private ref AccessList ListAt(int list) => ref _chunks[list / ChunkLists][list % ChunkLists];
 
-    private void Enter(int list, byte[] bytes, ulong hash)
+    private int Add(byte[] bytes, ulong hash)
     {
-        if (Count + 1 >= _buckets.Length)
-            Grow();
-        _limit = Math.Max(_limit, list + 1);
-        int bucket = (int)hash & _buckets.Length - 1;
-        _lists[list] = new List
-        {
-            Entries = new AccessList(bytes),
-            Hash = hash,
-            Next = _buckets[bucket],
-        };
-        _buckets[bucket] = list;
+        int list = _free != 0 ? _free : _slots.Extend();
+        _free = _slots[list].NextFree;
+        if (list / ChunkLists == _chunks.Count)
+            _chunks.Add(new AccessList[ChunkLists]);
+        foreach (var view in _frozen)
+            view.OnCreated(list);
+        _slots[list] = new Slot { Hash = hash, Holders = 1 };
+        ListAt(list) = new AccessList(bytes);
+        _index.Add(list);
         Count++;
         Bytes += bytes.Length;
+        return list;
     }
 
     private void Remove(int list)
     {
-        ref int link = ref _buckets[(int)_lists[list].Hash & _buckets.Length - 1];
-        while (link != list)
-            link = ref _lists[link].Next;
-        link = _lists[list].Next;
-        Bytes -= _lists[list].Bytes!.Length;
+        foreach (var view in _frozen)
+            view.BeforeChange(list);
+        _index.Remove(list);
         Count--;
-        _lists[list] = new List { Next = _free };
-        if (list < _next)
-            _free = list;
-    }
-
-    private void Grow()
-    {
-        _buckets = new int[_buckets.Length * 2];
-        _lists.Grow(_buckets.Length);
-        foreach (int i in _lists.Numbers())
-        {
-            int bucket = (int)_lists[i].Hash & _buckets.Length - 1;
-            _lists[i].Next = _buckets[bucket];
-            _buckets[bucket] = i;
-        }
+        Bytes -= BytesOf(list).Length;
+        ListAt(list) = default;
+        _slots[list] = new Slot { NextFree = _free };
+        _free = list;
     }
 
     private static byte[] Canonical(int perms)
@@ -155,49 +128,10 @@ internal sealed class AccessLists
         return w.Written.ToArray();
     }
 
-    /// <summary>
-    /// Stores lists by number. The array grows with the number of lists, so a high number from a snapshot is kept in a dictionary.
-    /// </summary>
-    private sealed class ListTable
+    private struct Slot : IHashed
     {
-        private readonly SortedDictionary<int, StrongBox<List>> _high = [];
-        private List[] _low = new List[8];
-
-        public ref List this[int list] => ref (uint)list < (uint)_low.Length ? ref _low[list] : ref High(list).Value;
-
-        public bool Contains(int list) => ((uint)list < (uint)_low.Length || _high.ContainsKey(list)) && this[list].Bytes is not null;
-
-        public int[] Numbers()
-        {
-            var numbers = new List<int>();
-            for (int list = 0; list < _low.Length; list++)
-                if (_low[list].Bytes is not null)
-                    numbers.Add(list);
-            return [.. numbers, .. _high.Keys.Where(Contains)];
-        }
-
-        public void Grow(int length)
-        {
-            Array.Resize(ref _low, length);
-            foreach (var (list, box) in _high.TakeWhile(high => high.Key < length).ToArray())
-            {
-                _low[list] = box.Value;
-                _high.Remove(list);
-            }
-        }
-
-        private StrongBox<List> High(int list) => _high.TryGetValue(list, out var box) ? box : _high[list] = new();
-    }
-
-    private struct List
-    {
-        public AccessList Entries;
-        public ulong Hash;
+        public ulong Hash { get; init; }
         public int Holders;
-
-        /// <summary>The next list in the bucket, or the next free number.</summary>
-        public int Next;
-
-        public readonly byte[]? Bytes => Entries.Bytes;
+        public int NextFree;
     }
 }

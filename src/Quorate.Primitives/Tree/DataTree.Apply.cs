@@ -14,32 +14,45 @@ internal sealed partial class DataTree
     /// <summary>The next node of that session that is not in <see cref="_ending"/> yet, or 0.</summary>
     private int _nextEnding;
 
-    public void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, IApplySink sink, ByteWriter result)
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, IApplySink sink, ByteWriter result) =>
+        ApplySome(context, transaction, 0, long.MaxValue, sink, result);
+
+    public int ApplySome(
+        in ApplyContext context,
+        ReadOnlySpan<byte> transaction,
+        int position,
+        long maxWork,
+        IApplySink sink,
+        ByteWriter result
+    )
     {
-        var r = new ByteReader(transaction);
-        var op = (TreeOp)r.Byte();
+        var r = new ByteReader(transaction[position..]);
         var output = context.WantsResult ? result : null;
-        switch (op)
+        bool hasParts = position > 0 || BeginApply(context, ref r, sink, output);
+        for (long began = Meter.Total; hasParts && !r.AtEnd && r.Ok; )
         {
-            case TreeOp.Error:
-                FailedWrites.CopyError(ref r, output);
-                break;
-            case TreeOp.FailedMulti:
-                FailedWrites.CopyMulti(ref r, output);
-                break;
-            case TreeOp.Multi:
-                int count = r.Int32();
-                if (output is not null)
-                    TreeTransactions.Multi(output, count);
-                for (int i = 0; i < count; i++)
-                    ApplyOne(context, (TreeOp)r.Byte(), ref r, sink, output);
-                break;
-            default:
-                ApplyOne(context, op, ref r, sink, output);
-                break;
+            if (Meter.Total - began > maxWork)
+                return transaction.Length - r.Remaining;
+            ApplyOne(context, (TreeOp)r.Byte(), ref r, sink, output);
         }
         if (!r.Ok || !r.AtEnd)
             throw new InvariantException("Tree.Transaction", $"index {context.Index}: {transaction.Length} bytes are not a transaction");
+        return 0;
+    }
+
+    /// <summary>Applies a transaction, except for the parts of a multi. Returns true if those follow.</summary>
+    private bool BeginApply(in ApplyContext context, ref ByteReader r, IApplySink sink, ByteWriter? output)
+    {
+        var op = (TreeOp)r.Byte();
+        if (op == TreeOp.Error)
+            FailedWrites.CopyError(ref r, output);
+        else if (op == TreeOp.FailedMulti)
+            FailedWrites.CopyMulti(ref r, output);
+        else if (op != TreeOp.Multi)
+            ApplyOne(context, op, ref r, sink, output);
+        else if (r.Int32() is var count && output is not null)
+            TreeTransactions.Multi(output, count);
+        return op == TreeOp.Multi;
     }
 
     public void ApplySessionEnd(in ApplyContext context, long session, IApplySink sink) =>
@@ -95,8 +108,6 @@ internal sealed partial class DataTree
         sink.Changing(parent);
         BeforeChange(parent);
         int node = Insert(path, parent, data, isNull ? -1 : data.Length, _access.Intern(acl), owner, context.Zxid, context.TimeMillis);
-        if (_quotas.Any)
-            _quotas.Add(path, 1, data.Length);
         OnNodeCreated(path, node);
         _digest -= StatFingerprint(parent);
         ref var side = ref Side(parent);
@@ -124,10 +135,7 @@ internal sealed partial class DataTree
         sink.Changing(node);
         BeforeChange(node);
         if (_quotas.Any)
-        {
-            _quotas.Add(path, 0, data.Length - _rows[node].StoredLength);
             _quotas.Changed(path);
-        }
         SetData(node, data, isNull ? -1 : data.Length);
         _digest -= StatFingerprint(node);
         ref var side = ref Side(node);
@@ -175,10 +183,7 @@ internal sealed partial class DataTree
         BeforeChange(node);
         BeforeChange(parent);
         if (_quotas.Any)
-        {
-            _quotas.Add(path, -1, -_rows[node].StoredLength);
             _quotas.OnDeleted(path);
-        }
         Delete(node, path.Length);
         _digest -= StatFingerprint(parent);
         ref var side = ref Side(parent);

@@ -43,7 +43,7 @@ internal sealed partial class DataTree
     private ReadOnlySpan<byte> ComputedData(int node)
     {
         if (_rows[node].DataSource == NodeDataSource.Usage)
-            return _quotaChecker.Counted(_quotas.OfStats(node)).Text;
+            return _quotaChecker.UsageText(_quotas.OfStats(node));
         return _ensemble ?? Stored(node);
     }
 

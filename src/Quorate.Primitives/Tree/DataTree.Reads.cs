@@ -97,6 +97,9 @@ internal sealed partial class DataTree
 
     public int CountBelow(int node) => node == Root ? _nodes - 1 : _children.CountBelow(node);
 
+    /// <inheritdoc cref="ChildLinks.BytesOf"/>
+    public long SubtreeBytes(int node) => _children.BytesOf(node);
+
     public int ChildCount(int node) => _rows[node].Side == 0 ? 0 : _sides[_rows[node].Side].Children;
 
     public int FirstChild(int node) => _rows[node].Side == 0 ? 0 : _sides[_rows[node].Side].FirstChild;

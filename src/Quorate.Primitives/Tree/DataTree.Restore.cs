@@ -9,7 +9,7 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed partial class DataTree
 {
-    private bool _restoreBegun;
+    private RestoredLists? _restoredLists;
     private bool _restoreBad;
     private ulong _restoreDigest;
     private int _restoreNodes;
@@ -44,22 +44,20 @@ internal sealed partial class DataTree
         _freeRow = _freeSide = _nodes = _sideCount = _indexed = 0;
         _ephemerals = _pathAndDataBytes = _nameAndDataBytes = 0;
         _digest = 0;
-        _restoreBegun = _restoreBad = false;
-        _finishing = null;
+        (_restoredLists, _restoreBad, _finishing) = (null, false, null);
         IsRestoring = true;
     }
 
-    public bool RestoreSlice(ReadOnlySpan<byte> slice)
+    public bool RestoreSlice(ReadOnlySpan<byte> slice) => RestoreSome(slice, int.MaxValue) >= 0;
+
+    public int RestoreSome(ReadOnlySpan<byte> slice, int bytes)
     {
         var r = new ByteReader(slice);
-        if (!_restoreBegun && !r.AtEnd)
-        {
-            _restoreBegun = true;
+        if (_restoredLists is null && !r.AtEnd)
             _restoreBad = !RestoreFirst(ref r);
-        }
-        while (!_restoreBad && !r.AtEnd)
-            _restoreBad = !RestoreRow(ref r);
-        return !_restoreBad;
+        while (!_restoreBad && !r.AtEnd && (_restoredLists!.IsComplete || slice.Length - r.Remaining < bytes))
+            _restoreBad = !(_restoredLists.IsComplete ? RestoreRow(ref r) : _restoredLists.Read(ref r));
+        return _restoreBad ? -1 : slice.Length - r.Remaining;
     }
 
     public bool ContinueRestore() => _restored.Count == 0 && (_finishing ??= FinishRows().GetEnumerator()).MoveNext();
@@ -78,7 +76,7 @@ internal sealed partial class DataTree
     /// <summary>Links, hashes and indexes the restored rows, and yields after each slice. A failure sets <see cref="_restoreBad"/>.</summary>
     private IEnumerable<bool> FinishRows()
     {
-        _restoreBad |= !_restoreBegun || _nodes != _restoreNodes || !IsInUse(Root) || _rows[Root].Parent != 0;
+        _restoreBad |= _restoredLists is not { IsComplete: true } || _nodes != _restoreNodes || !IsInUse(Root) || _rows[Root].Parent != 0;
         for (int first = Root; first < _rows.Limit && !_restoreBad; first += RestoredPerSlice)
         {
             FindParents(first, Math.Min(_rows.Limit, first + RestoredPerSlice));
@@ -106,7 +104,9 @@ internal sealed partial class DataTree
             Meter.Spend(Work.Lookup * (end - first));
             yield return true;
         }
-        _access.EndRestore();
+        while (_restoredLists!.ReleaseSome())
+            yield return true;
+        _restoredLists = null;
         _restoreBad = _digest != _restoreDigest;
     }
 
@@ -178,14 +178,7 @@ internal sealed partial class DataTree
         _restoreDigest = r.UInt64();
         _restoreNodes = r.Int32();
         _restoreLimit = r.Int32();
-        int lists = r.Count(8);
-        for (int i = 0; i < lists; i++)
-        {
-            int list = r.Int32();
-            var bytes = r.Sized();
-            if (!r.Ok || list <= 0 || !_access.Restore(list, bytes))
-                return false;
-        }
+        _restoredLists = new RestoredLists(_access, r.Count(AccessLists.HeaderBytes), Meter);
         return r.Ok && _restoreNodes > 0 && _restoreLimit > _restoreNodes;
     }
 
@@ -195,11 +188,11 @@ internal sealed partial class DataTree
         int parent = r.Int32();
         long czxid = r.Int64();
         long ctime = r.Int64();
-        int access = r.Int32();
+        int access = _restoredLists!.Find(r.Int32());
         var name = r.Sized();
         var data = ReadRowData(ref r, out int dataLength);
         bool hasSide = r.Bool();
-        if (!r.Ok || number <= 0 || number >= _restoreLimit || parent < 0 || parent >= _restoreLimit || !_access.IsLive(access))
+        if (!r.Ok || number <= 0 || number >= _restoreLimit || parent < 0 || parent >= _restoreLimit || access == 0)
             return false;
         int node = number == Root ? Root : _rows.Extend();
         if (!IsFree(node))

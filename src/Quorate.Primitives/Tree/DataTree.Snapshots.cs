@@ -11,31 +11,27 @@ internal sealed partial class DataTree : IEncodedRows
     private const int SnapshotRowBytes = 41;
     private const int SnapshotSideBytes = 44;
     private readonly List<FrozenRows> _frozen = [];
-    private FrozenRows? _snapshot;
+    private FrozenTree? _snapshot;
 
     /// <summary>Gets whether any node has an access list other than the open one and the world-readable one.</summary>
     public bool HasCustomAccessLists => _access.Count > AccessLists.ReadOnly;
 
-    public void BeginSnapshot(ByteWriter firstSlice)
+    public void BeginSnapshot(ByteWriter firstSlice) => BeginSnapshot(firstSlice, int.MaxValue);
+
+    public int BeginSnapshot(ByteWriter firstSlice, int bytes)
     {
         AbandonSnapshot();
-        _snapshot = Freeze(firstSlice);
+        return (_snapshot = Freeze(firstSlice, bytes)).LackingBytes;
     }
 
-    /// <summary>Writes everything but the nodes, and returns a view of the nodes as they are now.</summary>
-    public FrozenRows Freeze(ByteWriter firstSlice)
+    /// <summary>Writes about the specified bytes of the first slice, and returns a view of the rest as it is now.</summary>
+    public FrozenTree Freeze(ByteWriter firstSlice, int bytes)
     {
         firstSlice.UInt32(SnapshotMark);
         firstSlice.UInt64(_digest);
         firstSlice.Int32(_nodes);
         firstSlice.Int32(_rows.Limit);
-        firstSlice.Int32(_access.Count);
-        foreach (int list in _access.Numbers())
-        {
-            firstSlice.Int32(list);
-            firstSlice.Sized(_access.BytesOf(list));
-        }
-        return new FrozenRows(this, _rows.Limit, _frozen);
+        return new FrozenTree(_access, new FrozenRows(this, _rows.Limit, _frozen), firstSlice, bytes);
     }
 
     public bool WriteSnapshotSlice(int bytes, ByteWriter into) => _snapshot?.Write(bytes, into) ?? true;
@@ -53,7 +49,7 @@ internal sealed partial class DataTree : IEncodedRows
             return;
 #endif
         for (int i = 0; i < _frozen.Count; i++)
-            _frozen[i].BeforeChange(node);
+            Meter.Spend(_frozen[i].BeforeChange(node));
     }
 
     private void CreatedDuringSnapshot(int node)

@@ -153,7 +153,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
             Own(node, owner);
         }
         _children.Link(ref Side(parent), node);
-        _children.Count(node, 1);
+        _children.Count(node, 1, data.Length);
         _index.Add(node);
         _buckets?.Add(node);
         _nodes++;
@@ -175,7 +175,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         _index.Remove(node);
         _buckets?.Remove(node);
         _children.Unlink(node);
-        _children.Count(node, -1);
+        _children.Count(node, -1, -row.StoredLength);
         if (row.Side != 0)
         {
             long owner = _sides[row.Side].Owner;
@@ -203,6 +203,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         Meter.Spend(Work.Lookup + row.StoredLength + data.Length);
         _pathAndDataBytes += data.Length - row.StoredLength;
         _nameAndDataBytes += data.Length - row.StoredLength;
+        _children.Count(node, 0, data.Length - row.StoredLength);
         row.Data = _slabs.Replace(row.Data, row.StoredLength, data);
         row.DataLength = dataLength;
         _digest += DataFingerprint(node);

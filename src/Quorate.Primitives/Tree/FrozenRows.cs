@@ -33,10 +33,14 @@ internal sealed class FrozenRows
 
     public bool IsAbandoned { get; private set; }
 
-    public void BeforeChange(int row)
+    /// <summary>Copies a row if the view still needs it, and returns the work of that.</summary>
+    public long BeforeChange(int row)
     {
-        if (_cursor.Settle(row))
-            _table.Encode(row, _ahead.NextRow());
+        if (!_cursor.Settle(row))
+            return 0;
+        long before = _ahead.Length;
+        _table.Encode(row, _ahead.NextRow());
+        return 2 * (_ahead.Length - before); // a full chunk is copied again
     }
 
     public void OnCreated(int row) => _cursor.Settle(row);

@@ -2,12 +2,9 @@ using System.Buffers.Text;
 
 namespace Quorate.Primitives.Tree;
 
-/// <summary>The limits and the current usage of one subtree.</summary>
+/// <summary>The limits and the pending usage of one subtree.</summary>
 internal sealed class Quota(byte[] path)
 {
-    private readonly byte[] _text = new byte[64];
-    private int _textLength;
-
     /// <summary>Gets the path of the subtree, which is empty for the root.</summary>
     public byte[] Path { get; } = path;
 
@@ -22,12 +19,6 @@ internal sealed class Quota(byte[] path)
     /// <summary>Gets or sets the parsed limits, or null until they are next needed.</summary>
     public QuotaLimits? Limits { get; set; }
 
-    /// <summary>Gets whether usage is tracked. The subtree is counted on first use, and updated incrementally afterward.</summary>
-    public bool IsCounted { get; private set; }
-
-    public long Nodes { get; private set; }
-    public long Bytes { get; private set; }
-
     /// <summary>Gets or sets the usage that pending transactions will add.</summary>
     public long PendingNodes { get; set; }
 
@@ -35,40 +26,6 @@ internal sealed class Quota(byte[] path)
 
     /// <summary>Gets or sets the log time of the last warning about this quota, if there was one.</summary>
     public long? LoggedAt { get; set; }
-
-    public void Begin(long nodes, long bytes)
-    {
-        IsCounted = true;
-        Nodes = nodes;
-        Bytes = bytes;
-        _textLength = 0;
-    }
-
-    public void Add(int nodes, long bytes)
-    {
-        if (!IsCounted)
-            return;
-        Nodes += nodes;
-        Bytes += bytes;
-        _textLength = 0;
-    }
-
-    /// <summary>Gets the usage in the format of StatsTrack: count=N,bytes=N.</summary>
-    public ReadOnlySpan<byte> Text
-    {
-        get
-        {
-            if (_textLength > 0)
-                return _text.AsSpan(0, _textLength);
-            "count="u8.CopyTo(_text);
-            Utf8Formatter.TryFormat(Nodes, _text.AsSpan(6), out int used);
-            int at = 6 + used;
-            ",bytes="u8.CopyTo(_text.AsSpan(at));
-            Utf8Formatter.TryFormat(Bytes, _text.AsSpan(at + 7), out used);
-            _textLength = at + 7 + used;
-            return _text.AsSpan(0, _textLength);
-        }
-    }
 }
 
 /// <summary>The limits of a quota, where -1 means none. Only hard limits reject writes.</summary>

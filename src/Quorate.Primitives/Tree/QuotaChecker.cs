@@ -1,25 +1,21 @@
+using System.Globalization;
+using System.Text.Unicode;
+
 namespace Quorate.Primitives.Tree;
 
-/// <summary>Counts the usage of quotas, and checks writes against their limits.</summary>
+/// <summary>Reports the usage of quotas, and checks writes against their limits.</summary>
 internal sealed class QuotaChecker(DataTree tree, QuotaTable quotas, IEventLog? log)
 {
     private const int LogIntervalMillis = 60_000;
 
-    /// <summary>Counts the subtree of a quota, unless its usage is already tracked.</summary>
-    public Quota Counted(Quota quota)
+    private readonly byte[] _text = new byte[64];
+
+    /// <summary>Formats the usage of a quota like StatsTrack. The text is valid until the next call.</summary>
+    public ReadOnlySpan<byte> UsageText(Quota quota)
     {
-        if (quota.IsCounted)
-            return quota;
-        int top = tree.Find(quota.Path);
-        long nodes = 0;
-        long bytes = 0;
-        for (int node = top; node != 0; node = tree.NextInSubtree(node, top))
-        {
-            nodes++;
-            bytes += tree.Stored(node).Length;
-        }
-        quota.Begin(nodes, bytes);
-        return quota;
+        var (nodes, bytes) = UsageOf(quota);
+        Utf8.TryWrite(_text, CultureInfo.InvariantCulture, $"count={nodes},bytes={bytes}", out int length);
+        return _text.AsSpan(0, length);
     }
 
     /// <summary>
@@ -36,16 +32,19 @@ internal sealed class QuotaChecker(DataTree tree, QuotaTable quotas, IEventLog? 
                 nearest = quota;
         if (nearest is null)
             return 0;
-        Counted(nearest);
+        var usage = UsageOf(nearest);
         var limits = nearest.Limits ??= QuotaLimits.Parse(tree.Stored(nearest.LimitsRow));
-        long nodesAfter = nearest.Nodes + nearest.PendingNodes + nodes;
-        long bytesAfter = nearest.Bytes + nearest.PendingBytes + bytes;
+        long nodesAfter = usage.Nodes + nearest.PendingNodes + nodes;
+        long bytesAfter = usage.Bytes + nearest.PendingBytes + bytes;
         if (nodes != 0 && !Fits(nearest, "nodes", nodesAfter, limits.HardNodes, limits.Nodes, timeMillis))
             return TreeError.QuotaExceeded;
         if (bytes != 0 && !Fits(nearest, "bytes", bytesAfter, limits.HardBytes, limits.Bytes, timeMillis))
             return TreeError.QuotaExceeded;
         return 0;
     }
+
+    private (long Nodes, long Bytes) UsageOf(Quota quota) =>
+        tree.Find(quota.Path) is not 0 and var top ? (1 + tree.CountBelow(top), tree.SubtreeBytes(top)) : default;
 
     private bool Fits(Quota quota, string what, long after, long hard, long soft, long timeMillis)
     {

@@ -1,7 +1,7 @@
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// Indexes quotas by path. Usage is derived from the tree and is not replicated, so it needs no repair after a restore or an upgrade. A
+/// Indexes quotas by path. Usage is derived from the tree and is not replicated, so it needs no repair after a restore or an upgrade. Preparing a
 /// change costs one comparison if no quota exists, and otherwise one lookup per path component.
 /// </summary>
 internal sealed class QuotaTable
@@ -39,13 +39,6 @@ internal sealed class QuotaTable
             hash = TreePaths.ChildHash(hash, path[(end + 1)..next]);
             end = next;
         }
-    }
-
-    /// <summary>Counts a change that was applied.</summary>
-    public void Add(ReadOnlySpan<byte> path, int nodes, long bytes)
-    {
-        foreach (var quota in Covering(path))
-            quota.Add(nodes, bytes);
     }
 
     /// <summary>Counts a change that is being prepared, until <see cref="Rollback"/>, or until it is applied.</summary>

@@ -74,11 +74,7 @@ internal sealed class TreeSnapshotEncoder(int nodes)
         into.Int32(nodes);
         into.Int32(nodes + 1);
         into.Int32(_access.Count);
-        for (int list = 1; list < _access.Limit; list++)
-        {
-            into.Int32(list);
-            into.Sized(_access.BytesOf(list));
-        }
+        _access.Freeze().Write(int.MaxValue, into);
     }
 
     /// <summary>A znode to encode. The links, hashes and slab addresses in its row and side are ignored.</summary>

@@ -60,7 +60,7 @@ internal class OfflineReplica
     public bool RestoreSlice(ReadOnlySpan<byte> slice)
     {
         int taken = 0;
-        return StateSnapshots.Restore(Sessions, slice, ref taken, int.MaxValue, ref _restored);
+        return StateSnapshots.Restore(Sessions, slice, ref taken, inSteps: false, ref _restored);
     }
 
     /// <summary>Finishes restoring. Returns false if the slices do not reproduce the state that the snapshot was taken from.</summary>
@@ -81,7 +81,7 @@ internal class OfflineReplica
     public ulong Recover(ClusterConfiguration configuration, EpochJump jump, int randomOffset, int maxLeaseMillis = 0)
     {
         ulong term = jump.TermAfter(_firstEpoch, HighestTerm);
-        Sessions.BeginEntry(Sessions.AppliedIndex + 1, Sessions.AppliedTerm); // the position of the new configuration
+        Sessions.BeginBatch(Sessions.AppliedIndex + 1, Sessions.AppliedTerm); // the position of the new configuration
         Sessions.ApplyConfiguration(configuration);
 #if MUTANTS
         if (Mutants.On(Mutant.NewClusterCountsOn))

@@ -42,7 +42,7 @@ internal sealed class OfflineSnapshots
         _into = into;
         _finished = false;
         _writer = into.Snapshots.BeginWrite(replica.Number, replica.Position);
-        state.BeginSnapshot(_slice, _second);
+        state.BeginSnapshot(_slice, _second, int.MaxValue);
         _writer.Append(_slice.Written);
         _writer.Append(_second.Written);
     }

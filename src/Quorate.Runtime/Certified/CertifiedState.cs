@@ -52,7 +52,7 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, 
     {
         var decision = Decision.Read(entry.Payload.ToArray());
         Invariant.That(decision?.Slot == entry.Index, "DecisionReadable", $"the entry at {entry.Index} is no decision of this slot");
-        sessions.BeginEntry(entry.Index, entry.Term);
+        sessions.BeginBatch(entry.Index, entry.Term);
         history.Add(entry.Term, EntryKind.Command, decision!.Batch.Digest.A);
         _bytes += decision.Batch.Bytes.Length;
         foreach (var envelope in decision.Batch.Envelopes)

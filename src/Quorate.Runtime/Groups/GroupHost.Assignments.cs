@@ -99,6 +99,8 @@ internal sealed partial class GroupHost
                     Join(now, store, AssignmentOf(group, p, AssignmentState.Begun) with { Incarnation = (uint)(directory - first) });
                 break;
             case GroupState.Listed when assignment is { State: AssignmentState.Offered }:
+                if (!TrySpendOnStart(now))
+                    break;
                 Write(store, assignment with { State = AssignmentState.Begun });
                 Begin(now, assignment, store);
                 break;
@@ -107,7 +109,8 @@ internal sealed partial class GroupHost
                 break;
             case GroupState.Listed
                 when assignment is { State: AssignmentState.Begun } && IsWritten(p.Number) && IsUnknown(p.Number) && !isFounder:
-                Begin(now, assignment, store);
+                if (TrySpendOnStart(now))
+                    Begin(now, assignment, store);
                 break;
             case GroupState.Leaving when assignment is { State: not AssignmentState.Over }:
                 End(assignment, RemovalReasonOf(group));
@@ -116,6 +119,15 @@ internal sealed partial class GroupHost
                 Report(now, GroupOperation.Over, p.Number, directory, assignment?.Epoch ?? 0);
                 break;
         }
+    }
+
+    /// <summary>Determines whether another partition may start in this turn. Otherwise, it starts in a later one.</summary>
+    private bool TrySpendOnStart(Instant now)
+    {
+        if (_member.Meter.TrySpend(TurnActivity.Upkeep, Work.Partition))
+            return true;
+        _reconcileAt = now.Micros;
+        return false;
     }
 
     /// <summary>Writes the assignment of a joining replica, after the records of an earlier replica have been cleared.</summary>

@@ -77,7 +77,7 @@ internal sealed class TransactionResolver(
         var here = open.All;
         _next = now.Micros + CheckIntervalMicros;
         _decided.Clear();
-        if (now.Micros >= _nextScan && !root.IsPending(_lastFinished))
+        if (now.Micros >= _nextScan && !root.IsPending(_lastFinished) && !rootSessions.IsApplying)
             Scan(now, here);
         if (_led.Count > 0 || _histories.Count > here.Count)
             ForgetAbsent(open);
@@ -89,7 +89,7 @@ internal sealed class TransactionResolver(
             if (!_histories.TryGetValue(here[i].Number, out var history))
                 _histories.Add(here[i].Number, history = new VersionHistory(AbandonedMicros));
             history.Record(now, here[i].Sessions.LastZxid);
-            if (Leads(here[i]))
+            if (Leads(here[i]) && !here[i].Sessions.IsApplying)
                 here[i].Guarded((Watch: this, now), static (p, look) => look.Watch.Check(look.now, p));
         }
     }

@@ -66,7 +66,7 @@ internal sealed class RegisterState : IReplicaState
     public long EncodedBytes => Table.EncodedBytes;
     public long RowCount => Table.Count;
 
-    public void BeginSnapshot(ByteWriter first, ByteWriter second)
+    public int BeginSnapshot(ByteWriter first, ByteWriter second, int max)
     {
         first.Clear();
         first.Byte(HostSlice);
@@ -75,6 +75,7 @@ internal sealed class RegisterState : IReplicaState
         second.Clear();
         second.Byte(RecordSlice);
         Table.BeginSnapshot();
+        return 0;
     }
 
     public bool WriteSnapshotSlice(int bytes, ByteWriter into)

@@ -94,7 +94,9 @@ internal interface IReplicaState : IEntryTarget
     long RowCount { get; }
 
     /// <summary>Freezes the state for a snapshot, and writes the two slices that precede the rows (storage.md §4.1).</summary>
-    void BeginSnapshot(ByteWriter first, ByteWriter second);
+    /// <param name="max">The bytes after which the second slice may be interrupted.</param>
+    /// <returns>The bytes that it lacks. The next calls of <see cref="WriteSnapshotSlice"/> write them, each after one leading byte.</returns>
+    int BeginSnapshot(ByteWriter first, ByteWriter second, int max);
 
     /// <summary>Writes the next rows of the frozen view. Returns true if they were the last.</summary>
     bool WriteSnapshotSlice(int bytes, ByteWriter into);

@@ -260,9 +260,10 @@ internal sealed class LogCompactor(
         _writer = store.Snapshots.BeginWrite(partition, snapshot, history.Encode());
         _hasAllSlices = false;
         Peak.OnSnapshotBegun();
-        state.BeginSnapshot(_slice, _machineSlice);
+        int lacking = state.BeginSnapshot(_slice, _machineSlice, (int)Math.Min(SliceBytes, meter.Slice));
         _writer.Append(_slice.Written);
-        _writer.Append(_machineSlice.Written);
+        _writer.Append(_machineSlice.Written, lacking);
+        meter.Spend(_slice.Length + _machineSlice.Length);
         eventLog.Log(LogEvent.Snapshot, Severity.Info, $"snapshot at index {snapshot.Index} started");
     }
 
@@ -270,7 +271,9 @@ internal sealed class LogCompactor(
     {
         bool last = state.WriteSnapshotSlice(WantsTurn ? SliceBytes : SmallSliceBytes, _slice);
         meter.Spend(_slice.Length);
-        if (_slice.Length > 1)
+        if (writer.LackingBytes > 0)
+            writer.Continue(_slice.Written[1..]);
+        else if (_slice.Length > 1)
             writer.Append(_slice.Written);
         if (!last)
             return;

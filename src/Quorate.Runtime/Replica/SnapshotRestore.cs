@@ -11,6 +11,9 @@ internal sealed class SnapshotRestore
     /// <summary>The work of reading, checking and decoding a byte of a snapshot.</summary>
     public const int WorkPerByte = 4;
 
+    /// <summary>The most bytes that one step reads. Only the first slices of a snapshot are much longer.</summary>
+    private const int ReadBytes = 512 * 1024;
+
     private readonly IReplicaState _state;
     private readonly SnapshotReader _reader;
     private ConfigurationAt? _configuration;
@@ -37,13 +40,23 @@ internal sealed class SnapshotRestore
     {
         while (meter.MayStep(TurnActivity.Upkeep, ref _claim))
         {
-            _hasAllSlices = _hasAllSlices || (_taken == 0 && !_reader.ReadSlice(out _));
             if (!_hasAllSlices)
-                RestoreSome(meter);
+                ReadAndRestore(meter);
             else if (!_state.ContinueRestore())
                 return Finish();
         }
         return null;
+    }
+
+    private void ReadAndRestore(TurnMeter meter)
+    {
+        _hasAllSlices = _taken == 0 && !_reader.ReadSome(ReadBytes);
+        if (_hasAllSlices)
+            return;
+        if (_reader.LackingBytes > 0)
+            meter.Spend(ReadBytes);
+        else
+            RestoreSome(meter);
     }
 
     private void RestoreSome(TurnMeter meter)

@@ -112,7 +112,7 @@ internal sealed class RingDeliveries(ReplicaId self) : IReplicaState
     public long EncodedBytes => 0;
     public long RowCount => 0;
 
-    public void BeginSnapshot(ByteWriter first, ByteWriter second) { }
+    public int BeginSnapshot(ByteWriter first, ByteWriter second, int max) => 0;
 
     public bool WriteSnapshotSlice(int bytes, ByteWriter into) => true;
 

@@ -128,13 +128,7 @@ internal sealed class OrderedSessions(
             settings.Activate(_table.Settings);
     }
 
-    /// <summary>Validates and applies one of the several commands of an entry, in one step (sessions.md §8).</summary>
-    public void ApplyInBatch(in Command command)
-    {
-        applier.EndsAtOnce = true;
-        Apply(command);
-    }
-
+    /// <summary>Validates and applies a command at its position in the log (sessions.md §8).</summary>
     public void Apply(in Command command)
     {
         if (!prepare.IsOpen)
@@ -229,7 +223,7 @@ internal sealed class OrderedSessions(
         prepare.PrepareSweep(request, stamp, _prepared, session, key);
         long zxid = applier.ApplyToMachine(Command.Read(_prepared.Written), wantsResult: true);
         prepare.OnApplied();
-        result.Bytes(applier.Result);
+        result.Bytes(applier.Slices.Result);
         return zxid;
     }
 }

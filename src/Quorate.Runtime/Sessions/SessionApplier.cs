@@ -9,24 +9,18 @@ namespace Quorate.Runtime.Sessions;
 internal sealed class SessionApplier(SessionContext context, RequestWindow window, SessionClients clients, SessionVouching vouching)
 {
     private readonly SessionTable _table = context.Table;
-    private readonly ByteWriter _result = new(4096);
     private readonly IRevokingMachine? _revoking = context.Machine as IRevokingMachine;
-    private ApplyContext _ending;
 
-    /// <summary>Gets the result of the last transaction that was applied with a request for it.</summary>
-    public ReadOnlySpan<byte> Result => _result.Written;
+    /// <summary>The write whose transaction is partly applied.</summary>
+    private AppliedWrite? _unfinished;
+
+    /// <param name="Connection">The local connection that waits for the response, if any.</param>
+    /// <param name="Revoked">The session that the write revokes, or 0.</param>
+    private readonly record struct AppliedWrite(SessionConnection? Connection, long Zxid, long Revoked);
+
+    public ApplySlices Slices { get; } = new(context);
 
     public Action<long>? SessionEnded { get; set; }
-
-    /// <summary>
-    /// Gets a value indicating whether the end of a session is partly applied. Deleting many nodes takes several turns, so that
-    /// heartbeats are not delayed. Meanwhile nothing else is prepared or applied and only pings are answered, so the partial state stays
-    /// hidden.
-    /// </summary>
-    public bool IsEnding { get; private set; }
-
-    /// <summary>Gets or sets a value indicating whether a session ends in one step, because an entry may hold several commands.</summary>
-    public bool EndsAtOnce { get; set; }
 
     /// <summary>Applies the command that a numbered request became.</summary>
     public void ApplyRequest(in Command command)
@@ -140,14 +134,31 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         long zxid = isWrite ? ApplyToMachine(command, connection is not null) : CloseSession(command.Session, connection);
         if (mine)
             window.RemoveFirst();
-        if (connection is { IsGone: false })
+        if (!isWrite)
         {
-            connection.Unapplied--;
-            connection.OnApplied(zxid, isWrite ? _result.Written : default);
+            Respond(connection, zxid, default);
+            return;
         }
-        // After the response, because a client may revoke its own session.
-        if (isWrite && _revoking?.RevokedBy(command.Body, zxid) is long revoked and not 0)
-            Revoke(revoked);
+        var write = new AppliedWrite(connection, zxid, _revoking?.RevokedBy(command.Body, zxid) ?? 0);
+        if (Slices.IsUnfinished)
+            _unfinished = write;
+        else
+            Complete(write);
+    }
+
+    private void Complete(in AppliedWrite write)
+    {
+        Respond(write.Connection, write.Zxid, Slices.Result);
+        if (write.Revoked != 0)
+            Revoke(write.Revoked); // after the response, because a client may revoke its own session
+    }
+
+    private static void Respond(SessionConnection? connection, long zxid, ReadOnlySpan<byte> result)
+    {
+        if (connection is not { IsGone: false })
+            return;
+        connection.Unapplied--;
+        connection.OnApplied(zxid, result);
     }
 
     /// <summary>Cuts a session off from its client, and starts its timeout for the last time (sessions.md §9.1).</summary>
@@ -169,10 +180,8 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
     public long ApplyToMachine(in Command command, bool wantsResult)
     {
         long zxid = _table.NextZxid();
-        _result.Clear();
         long time = DisplayedTime.Of(context, _table.LogTimeMillis, command.Stamp);
-        var applying = new ApplyContext(context.AppliedIndex, zxid, time, command.Session, wantsResult);
-        context.Machine.Apply(applying, command.Body, context.Frontend, _result);
+        Slices.Apply(new ApplyContext(context.AppliedIndex, zxid, time, command.Session, wantsResult), command.Body);
         return zxid;
     }
 
@@ -195,27 +204,24 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         if (Mutants.On(Mutant.EphemeralsOutliveTheirSession))
             return zxid;
 #endif
-        var ending = new ApplyContext(index, zxid, _table.LogTimeMillis, id, false);
-        if (EndsAtOnce || context.Machine is not ISlicedMachine)
-            context.Machine.ApplySessionEnd(ending, id, context.Frontend);
-        else
-        {
-            _ending = ending;
-            IsEnding = true;
-            ContinueEnding();
-        }
+        Slices.EndSession(new ApplyContext(index, zxid, _table.LogTimeMillis, id, false));
         return zxid;
     }
 
-    /// <summary>Applies the next slice of a session's end.</summary>
-    public void ContinueEnding()
+    /// <summary>Applies the next slice of an unfinished entry, and responds after the last one.</summary>
+    public void Continue()
     {
-        var meter = context.Meter;
-        for (long began = meter.Total; IsEnding && meter.Total - began <= meter.Slice; )
-            IsEnding = !((ISlicedMachine)context.Machine).ApplySessionEnd(_ending, _ending.Session, context.Frontend, max: 1);
+        Slices.Continue();
+        if (Slices.IsUnfinished || _unfinished is not { } write)
+            return;
+        _unfinished = null;
+        Complete(write);
     }
 
-    public void AbandonEnding() => IsEnding = false;
-
-    public void Trim(int maxBytes) => _result.Trim(maxBytes);
+    /// <summary>Forgets an unfinished entry, because a snapshot replaces the state.</summary>
+    public void Abandon()
+    {
+        Slices.Abandon();
+        _unfinished = null;
+    }
 }

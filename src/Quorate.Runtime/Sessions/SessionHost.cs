@@ -517,29 +517,29 @@ internal sealed class SessionHost : ISessions, IReplicaState
         foreach (var stream in _streams.Known)
             stream?.Queue.Trim(max);
         _proposals.Trim(max);
-        _applier.Trim(max);
+        _applier.Slices.Trim(max);
         (Machine as IMeasuredState)?.TrimBuffers(max);
     }
 
     // ---- Apply
 
-    /// <summary>Gets a value indicating whether the end of a session is being applied over several turns.</summary>
-    public bool IsBusy => _applier.IsEnding;
+    /// <summary>Gets a value indicating whether an entry is being applied over several turns.</summary>
+    public bool IsBusy => _applier.Slices.IsUnfinished;
 
     bool IReplicaState.IsCongested => _context.Frontend.IsCongested;
 
     /// <summary>Gets a value indicating whether clients must not see the state: it is between two positions, or broken.</summary>
-    public bool IsApplying => _applier.IsEnding || Bulkhead is { Failure: not null };
+    public bool IsApplying => _applier.Slices.IsUnfinished || Bulkhead is { Failure: not null };
 
-    public void Continue() => _applier.ContinueEnding();
+    public void Continue() => _applier.Continue();
 
     public void Apply(in EntryView entry) => _entries.Apply(entry);
 
-    /// <inheritdoc cref="EntryDispatcher.BeginEntry"/>
-    public void BeginEntry(long index, ulong term) => _entries.BeginEntry(index, term);
+    /// <inheritdoc cref="EntryDispatcher.BeginBatch"/>
+    public void BeginBatch(long index, ulong term) => _entries.BeginBatch(index, term);
 
-    /// <inheritdoc cref="OrderedSessions.ApplyInBatch"/>
-    public void ApplyOrdered(in Command command) => _ordered.ApplyInBatch(command);
+    /// <inheritdoc cref="OrderedSessions.Apply"/>
+    public void ApplyOrdered(in Command command) => _ordered.Apply(command);
 
     /// <inheritdoc cref="EntryDispatcher.ApplyConfiguration"/>
     public void ApplyConfiguration(ClusterConfiguration configuration) => _entries.ApplyConfiguration(configuration);
@@ -564,7 +564,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
             return;
 #endif
         Rules.Reached(Rule.HungUpForASnapshot);
-        _applier.AbandonEnding();
+        _applier.Abandon();
         _gate.BeginInstall();
     }
 
@@ -583,7 +583,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     long IReplicaState.EncodedBytes => Machine.EncodedBytes;
     long IReplicaState.RowCount => Machine.RowCount;
 
-    void IReplicaState.BeginSnapshot(ByteWriter first, ByteWriter second) => StateSnapshots.WriteFirst(this, first, second);
+    int IReplicaState.BeginSnapshot(ByteWriter first, ByteWriter second, int max) => StateSnapshots.WriteFirst(this, first, second, max);
 
     bool IReplicaState.WriteSnapshotSlice(int bytes, ByteWriter into) => StateSnapshots.WriteNext(this, bytes, into);
 
@@ -596,5 +596,5 @@ internal sealed class SessionHost : ISessions, IReplicaState
     bool IReplicaState.EndRestore() => Machine.EndRestore();
 
     bool IReplicaState.RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration) =>
-        StateSnapshots.Restore(this, slice, ref taken, StateSnapshots.SessionsPerStep, ref configuration);
+        StateSnapshots.Restore(this, slice, ref taken, inSteps: true, ref configuration);
 }

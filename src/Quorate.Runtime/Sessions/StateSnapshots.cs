@@ -9,18 +9,23 @@ internal static class StateSnapshots
     public const byte HostSlice = 1;
     public const byte MachineSlice = 2;
 
-    /// <summary>The number of sessions that one step of a restore reads, which takes about a millisecond.</summary>
-    public const int SessionsPerStep = 2_000;
+    /// <summary>The sessions, or the bytes of the machine, that one step of a restore reads. Either takes about a millisecond.</summary>
+    private const int SessionsPerStep = 2_000,
+        BytesPerStep = 128 * 1024;
 
     public static ulong DigestOf(SessionHost sessions) => unchecked(sessions.Table.Digest + sessions.Machine.Digest);
 
     /// <summary>Starts a snapshot and writes its first two slices, which hold everything but the rows.</summary>
-    public static void WriteFirst(SessionHost sessions, ByteWriter host, ByteWriter machine)
+    /// <returns>The bytes that the second slice lacks, because it is longer than about <paramref name="max"/>.</returns>
+    public static int WriteFirst(SessionHost sessions, ByteWriter host, ByteWriter machine, int max = int.MaxValue)
     {
         WriteHost(sessions, host);
         machine.Clear();
         machine.Byte(MachineSlice);
+        if (sessions.Machine is ISlicedMachine sliced)
+            return sliced.BeginSnapshot(machine, max);
         sessions.Machine.BeginSnapshot(machine);
+        return 0;
     }
 
     /// <summary>Writes the slice with the configuration and the session table.</summary>
@@ -45,18 +50,21 @@ internal static class StateSnapshots
     }
 
     /// <summary>
-    /// Restores one slice, or continues after its first <paramref name="taken"/> bytes, because a large session table takes several calls.
+    /// Restores one slice, or continues after its first <paramref name="taken"/> bytes, because a large slice may take several steps.
     /// The host's slice also sets <paramref name="configuration"/>. Returns false if the slice is malformed.
     /// </summary>
-    public static bool Restore(SessionHost sessions, ReadOnlySpan<byte> slice, ref int taken, int max, ref ConfigurationAt? configuration)
+    public static bool Restore(
+        SessionHost sessions,
+        ReadOnlySpan<byte> slice,
+        ref int taken,
+        bool inSteps,
+        ref ConfigurationAt? configuration
+    )
     {
         if (slice.Length == 0)
             return false;
         if (slice[0] == MachineSlice)
-        {
-            taken = slice.Length;
-            return slice.Length == 1 || sessions.Machine.RestoreSlice(slice[1..]);
-        }
+            return RestoreMachine(sessions.Machine, slice, ref taken, inSteps);
         if (slice[0] != HostSlice)
             return false;
         var r = new ByteReader(slice[1..]);
@@ -67,8 +75,19 @@ internal static class StateSnapshots
         configuration = new ConfigurationAt(index, members);
         int table = slice.Length - r.Remaining;
         int read = Math.Max(0, taken - table);
-        bool well = sessions.Table.ReadSome(slice[table..], ref read, max);
+        bool well = sessions.Table.ReadSome(slice[table..], ref read, inSteps ? SessionsPerStep : int.MaxValue);
         taken = table + read;
         return well;
+    }
+
+    private static bool RestoreMachine(IStateMachine machine, ReadOnlySpan<byte> slice, ref int taken, bool inSteps)
+    {
+        var rest = slice[Math.Max(1, taken)..];
+        taken = slice.Length;
+        if (rest.IsEmpty || !inSteps || machine is not ISlicedMachine sliced)
+            return rest.IsEmpty || machine.RestoreSlice(rest);
+        int restored = sliced.RestoreSome(rest, BytesPerStep);
+        taken -= rest.Length - restored;
+        return restored >= 0;
     }
 }

@@ -18,6 +18,9 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
 
     public int Number { get; } = number;
 
+    /// <summary>Whether its connections appear to come from the machine that accepts them.</summary>
+    public bool IsLoopback { get; set; }
+
     /// <summary>Whether the machine has power. Without it, the machine sends nothing, not even resets.</summary>
     public bool Powered { get; private set; } = true;
 
@@ -101,7 +104,9 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
         new(this)
         {
             Number = ++_numbers,
-            RemoteAddress = SimFabric.AddressOf(dialler.Number, dialler._ephemeral++),
+            RemoteAddress = dialler.IsLoopback
+                ? $"127.0.0.1:{dialler._ephemeral++}"
+                : SimFabric.AddressOf(dialler.Number, dialler._ephemeral++),
             Stands = true,
         };
 

@@ -93,17 +93,26 @@ internal sealed class SnapshotWriter : SnapshotSink
     /// <summary>Gets the bytes that follow the snapshot's content, at most <see cref="SnapshotFormat.MaxTrailerBytes"/>.</summary>
     public byte[] Trailer { get; init; } = [];
 
-    /// <summary>Appends a copy of a slice.</summary>
-    public void Append(ReadOnlySpan<byte> slice)
+    /// <summary>Gets the number of bytes of the last slice that must still be passed to <see cref="Continue"/>.</summary>
+    public int LackingBytes { get; private set; }
+
+    /// <summary>Appends a copy of a slice, or of its beginning.</summary>
+    public void Append(ReadOnlySpan<byte> slice, int lackingBytes = 0)
     {
-        Position += 4 + slice.Length;
-        if (Existing is not null || Abandoned)
-            return;
+        Invariant.That(LackingBytes == 0, "SnapshotSliceWhole", "a slice follows an incomplete one");
         Span<byte> length = stackalloc byte[4];
-        System.Buffers.Binary.BinaryPrimitives.WriteInt32LittleEndian(length, slice.Length);
+        LackingBytes = checked(slice.Length + lackingBytes);
+        System.Buffers.Binary.BinaryPrimitives.WriteInt32LittleEndian(length, LackingBytes);
         Put(length);
-        Put(slice);
+        Continue(slice);
         _appends++;
+    }
+
+    /// <summary>Appends a copy of the next bytes of the last slice.</summary>
+    public void Continue(ReadOnlySpan<byte> bytes)
+    {
+        LackingBytes -= bytes.Length;
+        Put(bytes);
     }
 
     /// <summary>Ends the snapshot. The store later raises Stored or Failed.</summary>
@@ -124,7 +133,8 @@ internal sealed class SnapshotWriter : SnapshotSink
 
     private void Put(ReadOnlySpan<byte> bytes)
     {
-        while (bytes.Length > 0)
+        Position += bytes.Length;
+        while (bytes.Length > 0 && Existing is null && !Abandoned)
         {
             int room = Math.Min(bytes.Length, SnapshotFormat.ContentBytes - _content);
             if (SnapshotFormat.HeadBytes + _content + room > _block.Length)
@@ -232,21 +242,39 @@ internal sealed class SnapshotReader
     /// <summary>Gets the slice that was read last.</summary>
     public ReadOnlySpan<byte> Slice => _slice.Written;
 
+    /// <summary>Gets the number of bytes that <see cref="Slice"/> still lacks.</summary>
+    public int LackingBytes { get; private set; }
+
     /// <summary>Reads the next slice, which is valid until the next call. Returns false at the end or on failure.</summary>
     public bool ReadSlice(out ReadOnlySpan<byte> slice)
     {
-        slice = default;
+        bool isRead = ReadSome(int.MaxValue);
+        slice = isRead ? Slice : default;
+        return isRead;
+    }
+
+    /// <summary>Adds at most the specified bytes to an incomplete slice, or to the next one. Returns false at the end or on failure.</summary>
+    public bool ReadSome(int max)
+    {
+        if (LackingBytes == 0 && !TryBeginSlice())
+            return false;
+        int bytes = Math.Min(max, LackingBytes);
+        LackingBytes -= bytes;
+        Failed |= !TryCopy(bytes);
+        return !Failed;
+    }
+
+    private bool TryBeginSlice()
+    {
         _slice.Clear();
         if (!TryCopy(4))
             return false;
         int length = System.Buffers.Binary.BinaryPrimitives.ReadInt32LittleEndian(_slice.Written);
         _slice.Clear();
-        if (length < 0 || length > _file.Bytes || !TryCopy(length))
-        {
-            Failed = true;
+        Failed |= length < 0 || length > _file.Bytes;
+        if (Failed)
             return false;
-        }
-        slice = _slice.Written;
+        _slice.Ensure(LackingBytes = length);
         return true;
     }
 

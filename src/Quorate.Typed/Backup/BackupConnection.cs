@@ -14,6 +14,7 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
         IGatedClient
 {
     private const int MaxRequestBytes = ConvergentState.MaxKeyBytes + ClientAccess.MaxLoginBytes;
+    private const long DrainCheckMicros = 5_000;
 
     private const string ProtectedTree =
         "znodes are protected by ACLs, which a backup bypasses: "
@@ -34,7 +35,12 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
 
     public long Bytes => _cut.Bytes;
 
-    public long NextWake => Math.Min(_idleAt, _cut.NextWake);
+    public long NextWake =>
+        _cut.Responding is null ? Math.Min(_idleAt, _cut.NextWake)
+        : HasUnreadResponse ? member.Now.Micros + DrainCheckMicros
+        : 0;
+
+    private bool HasUnreadResponse => own.Unsent > PartitionCopy.ResponseBytes;
 
     private static ClientRequest Request => new(RequestPath.Backup, default, default, (byte)BackupFrame.Hello, default);
 
@@ -76,7 +82,8 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
         // A client that does not wait for each response could make the member buffer the whole state.
         bool isEarly =
             !BackupWire.KeepAlive.StartsWith(bytes[end..])
-            || own.Unsent > PartitionCopy.ResponseBytes
+            || HasUnreadResponse
+            || _cut.Responding is not null
             || _access.IsLoggingIn
             || _cut.Pending is not null;
         RestartIdleTimeout();
@@ -98,6 +105,8 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
     {
         if (now.Micros >= _idleAt)
             Abort(Severity.Warning, "its backup made no request in time");
+        if (_cut.Responding is { } copy)
+            ContinueResponse(copy);
         if (_cut.Pending is not { } request)
             return;
         if (request == BackupFrame.FreezeRoot && !MayCopyRoot)
@@ -111,10 +120,24 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
             Respond(response => response.Bytes(_cut.Response.Written));
     }
 
+    private void ContinueResponse(PartitionCopy copy)
+    {
+        if (copy.IsLost)
+            DropCopies(ReplacedDuringBackup(copy.Number));
+        else if (!HasUnreadResponse)
+        {
+            int start = own.Output.Length;
+            copy.ContinueResponse(own.Output);
+            Send(start);
+        }
+    }
+
     /// <summary>Ends the attempt. The client receives the reason as the response to its pending request or its next read.</summary>
     public void DropCopies(string reason)
     {
-        if (_cut.Pending is not null)
+        if (_cut.Responding is not null)
+            Abort(Severity.Warning, $"its backup has failed in the middle of a response: {reason}");
+        else if (_cut.Pending is not null)
             Refuse(AnswerCode.Busy, reason);
         _cut.Clear();
         _dropReason = reason;
@@ -256,10 +279,10 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
     }
 
     private void Read(int partition) =>
-        Respond(
-            response => _cut.TryRead(partition, response),
-            _dropReason ?? $"its replica of partition {partition} was replaced or closed during the backup"
-        );
+        Respond(response => _cut.TryRead(partition, response), _dropReason ?? ReplacedDuringBackup(partition));
+
+    private static string ReplacedDuringBackup(int partition) =>
+        $"its replica of partition {partition} was replaced or closed during the backup";
 
     private void ReadGossip(string name, uint epoch, byte[] cursor) =>
         Respond(
@@ -279,14 +302,14 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
     {
         int start = TypedFrames.Begin(own.Output, (byte)code);
         write(own.Output);
-        Send(start);
+        EndResponse(start);
     }
 
     private void Respond(Func<ByteWriter, bool> tryWrite, string refusal)
     {
         int start = TypedFrames.Begin(own.Output, (byte)AnswerCode.Done);
         if (tryWrite(own.Output))
-            Send(start);
+            EndResponse(start);
         else
         {
             own.Output.Length = start;
@@ -294,10 +317,15 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
         }
     }
 
+    private void EndResponse(int start)
+    {
+        TypedFrames.End(own.Output, start, _cut.Responding?.LackingBytes ?? 0);
+        Send(start);
+    }
+
     private void Send(int start)
     {
         shares.Meter.Spend(Work.Request + 2L * (own.Output.Length - start)); // the response is encoded, and then sent
-        TypedFrames.End(own.Output, start);
         own.Flush();
     }
 

@@ -31,6 +31,9 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
     /// <summary>Gets the fields of the response to that request.</summary>
     public ByteWriter Response { get; } = new();
 
+    /// <summary>Gets the copy whose response to a read is incomplete, or null if there is none.</summary>
+    public PartitionCopy? Responding => _copies.Find(static copy => copy.LackingBytes > 0);
+
     public long NextWake =>
         Pending is null ? Instant.Never
         : _hasMoreWork ? 0

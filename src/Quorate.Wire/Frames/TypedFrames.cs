@@ -39,7 +39,8 @@ internal static class TypedFrames
         return start;
     }
 
-    public static void End(ByteWriter into, int start) => into.PatchInt32(start, into.Length - start - 4);
+    /// <summary>Writes the length of a frame, including any bytes that the caller will append later.</summary>
+    public static void End(ByteWriter into, int start, int laterBytes = 0) => into.PatchInt32(start, into.Length - start - 4 + laterBytes);
 
     /// <summary>
     /// Returns the next complete frame, including its kind, or an empty span if more bytes are needed. If <paramref name="broken"/> is set,

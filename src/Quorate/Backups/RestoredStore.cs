@@ -70,7 +70,7 @@ internal sealed class RestoredStore : IEventLog, IDisposable
         var formed = Open(_restore.Settings.Protocol, origin);
         var root = OfflineReplica.Create(0, new PartitionStateMachine(views: CatalogedViews.Instance), firstEpoch: 0);
         root.Sessions.Begin(formed.Configuration);
-        root.Sessions.BeginEntry(1, 1); // a snapshot needs a position and a term
+        root.Sessions.BeginBatch(1, 1); // a snapshot needs a position and a term
         uint usedEpoch = RecoveryEpochs.EpochOf(_restore.Above);
         ulong term = Recover(root, formed.Configuration, RecoveryEpochs.OfRoot(usedEpoch, RandomOffset));
         new OfflineCatalog(root.Sessions).SkipNumbers(usedEpoch, RandomOffset);

@@ -36,6 +36,9 @@ internal static class Fields
             case long number:
                 into.Int64(number);
                 break;
+            case ushort number:
+                into.UInt16(number);
+                break;
             case byte or bool or Enum:
                 into.Byte(Convert.ToByte(field, System.Globalization.CultureInfo.InvariantCulture));
                 break;

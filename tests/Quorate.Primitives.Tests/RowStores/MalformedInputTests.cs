@@ -145,7 +145,7 @@ public sealed class MalformedInputTests
             machine.Prepare(new PrepareContext(1, 1, 0, 1 << 20, Zxid: 1), Request(ref prng, isData: i % 2 == 0).Written, transaction);
             try
             {
-                machine.Apply(new ApplyContext(1, 1, 0, 1, true), Corrupt(transaction.Written, ref prng, 1), result);
+                machine.ApplySome(new ApplyContext(1, 1, 0, 1, true), Corrupt(transaction.Written, ref prng, 1), 0, long.MaxValue, result);
             }
             catch (InvariantException e)
             {

@@ -269,7 +269,7 @@ internal sealed class Partition : IApplySink, IRevocableSessions
         _result.Clear();
         var context = new ApplyContext(Zxid, Zxid, TimeMillis, entry.Session, entry.Session != 0);
         if (entry.Transaction is { } transaction)
-            machine.Apply(context, transaction, this, _result);
+            for (int at = 0; (at = machine.ApplySome(context, transaction, at, slice, this, _result)) != 0; ) { }
         else
             while (!machine.ApplySessionEnd(context, entry.Session, this, slice)) { }
         return _result.Written.ToArray();

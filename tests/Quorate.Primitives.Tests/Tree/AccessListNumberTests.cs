@@ -4,32 +4,42 @@ namespace Quorate.Primitives.Tests.Tree;
 
 public sealed class AccessListNumberTests
 {
-    [Theory, InlineData(1, 300), InlineData(2, 2_000), InlineData(3, 1 << 26)]
-    public void Restored_lists_keep_their_numbers_and_need_no_memory_for_the_gaps(int seed, int limit)
+    [Theory, InlineData(1, 300), InlineData(2, 2_000), InlineData(3, int.MaxValue)]
+    public void Restored_lists_need_no_memory_for_the_gaps_between_their_numbers(int seed, int limit)
     {
-        var random = new Random(seed);
-        var lists = new AccessLists();
-        var held = new Dictionary<int, byte[]>();
+        var (random, lists) = (new Random(seed), new AccessLists());
+        int[] numbers = [.. Enumerable.Range(0, 200).Select(_ => random.Next(1, limit)).Distinct()];
         long before = GC.GetAllocatedBytesForCurrentThread();
-        foreach (int number in Enumerable.Range(0, 200).Select(_ => random.Next(AccessLists.ReadOnly + 1, limit)).Distinct())
-        {
-            Assert.True(lists.Restore(number, ListOf(number)));
-            Assert.False(lists.Restore(number, ListOf(-number)));
-            if (random.Next(4) > 0 && held.TryAdd(number, ListOf(number)))
-                lists.Hold(number);
-        }
-        lists.EndRestore();
+        var restored = new RestoredLists(lists, numbers.Length, new TurnMeter());
+        Assert.All(numbers, number => Assert.True(Read(restored, number)));
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
+        Assert.True(restored.IsComplete);
 
-        for (int step = 0; step < 2_000; step++)
-        {
-            held.Add(lists.Intern(ListOf(limit + step)), ListOf(limit + step)); // throws if the number is in use
-            if (random.Next(2) == 0 && held.Keys.ElementAt(random.Next(held.Count)) is var released && held.Remove(released))
-                lists.Release(released);
-        }
+        int[] used = [.. numbers.Where(_ => random.Next(4) > 0)];
+        Array.ForEach(used, number => lists.Hold(restored.Find(number)));
+        while (restored.ReleaseSome()) { }
 
-        Assert.Equal(held.Count + AccessLists.ReadOnly, lists.Count);
-        Assert.All(held, list => Assert.True(list.Key < lists.Limit && lists.IsLive(list.Key) && lists.Intern(list.Value) == list.Key));
+        Assert.Equal(used.Length + AccessLists.ReadOnly, lists.Count);
+        Assert.All(used, number => Assert.Equal(ListOf(number), lists.BytesOf(restored.Find(number))));
+    }
+
+    [Fact]
+    public void A_number_that_is_repeated_or_not_positive_is_malformed()
+    {
+        var restored = new RestoredLists(new AccessLists(), 3, new TurnMeter());
+        Assert.True(Read(restored, 7));
+        Assert.False(Read(restored, 7));
+        Assert.False(Read(restored, 0));
+        Assert.Equal(0, restored.Find(8));
+    }
+
+    private static bool Read(RestoredLists into, int number)
+    {
+        var w = new ByteWriter();
+        w.Int32(number);
+        w.Sized(ListOf(number));
+        var r = new ByteReader(w.Written);
+        return into.Read(ref r);
     }
 
     private static byte[] ListOf(int id)

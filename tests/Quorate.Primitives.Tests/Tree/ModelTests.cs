@@ -44,6 +44,7 @@ public sealed class ModelTests
         private long _sequence,
             _time = 1000;
         private bool _snapshotting;
+        private int _lacking;
         private int _snapshotAt;
         private string _snapshotDump = "";
         private ulong _snapshotDigest;
@@ -124,7 +125,8 @@ public sealed class ModelTests
             if (p.EndsSession)
                 tree.ApplySessionEnd(context, p.Session, events);
             else
-                tree.Apply(context, p.Transaction, events, _result);
+                for (int at = 0; (at = tree.ApplySome(context, p.Transaction, at, p.Sequence % 3 * Work.Change, events, _result)) != 0; )
+                { }
             Assert.True(
                 p.Events.SequenceEqual(events.Events),
                 $"seed {seed} seq {p.Sequence}: events\n{string.Join("\n", p.Events)}\nbut\n{string.Join("\n", events.Events)}"
@@ -179,7 +181,7 @@ public sealed class ModelTests
             _snapshotAt = _log.Count;
             (_snapshotDump, _snapshotDigest, _snapshotRows) = (TreeText.Dump(_leader), _leader.Digest, _leader.RowCount);
             var w = new ByteWriter();
-            _leader.BeginSnapshot(w);
+            _lacking = _leader.BeginSnapshot(w, _log.Count % 4 * 40);
             _slices.Add(w.Written.ToArray());
         }
 
@@ -187,7 +189,11 @@ public sealed class ModelTests
         {
             var w = new ByteWriter();
             bool finished = _leader.WriteSnapshotSlice((int)_generator.Prng.Between(1, 600), w);
-            _slices.Add(w.Written.ToArray());
+            if (_lacking > 0)
+                (_slices[0], _lacking) = ([.. _slices[0], .. w.Written], _lacking - w.Length);
+            else
+                _slices.Add(w.Written.ToArray());
+            Assert.InRange(_lacking, 0, finished ? 0 : int.MaxValue);
             if (!finished)
                 return;
             _snapshotting = false;
@@ -195,8 +201,9 @@ public sealed class ModelTests
             if (_generator.Prng.Below(2) == 0)
                 restored = _followers[1]; // restore over an existing state
             restored.BeginRestore();
-            foreach (var slice in _slices)
-                Assert.True(restored.RestoreSlice(slice));
+            foreach (byte[] slice in _slices)
+                for (int at = 0, taken; at < slice.Length; at += taken)
+                    Assert.InRange(taken = restored.RestoreSome(slice.AsSpan(at), 1 + _log.Count % 100), 1, slice.Length);
             Assert.True(restored.EndRestore());
             Assert.Equal(_snapshotDigest, restored.Digest);
             Assert.Equal(_snapshotRows, restored.RowCount);

@@ -43,6 +43,19 @@ internal sealed class ListMachine : IStateMachine, ISlicedMachine, IDirectMachin
         result.Bytes(transaction);
     }
 
+    public int ApplySome(
+        in ApplyContext context,
+        ReadOnlySpan<byte> transaction,
+        int position,
+        long maxWork,
+        IApplySink sink,
+        ByteWriter result
+    )
+    {
+        Apply(context, transaction, sink, result);
+        return 0;
+    }
+
     public void ApplySessionEnd(in ApplyContext context, long session, IApplySink sink) => Ended.Add(session);
 
     public bool TryPrepareSessionEnd(long sequence, long session, long maxWork)
@@ -65,6 +78,14 @@ internal sealed class ListMachine : IStateMachine, ISlicedMachine, IDirectMachin
     }
 
     public void BeginSnapshot(ByteWriter firstSlice) => firstSlice.Text(string.Join('\n', Written));
+
+    public int BeginSnapshot(ByteWriter firstSlice, int bytes)
+    {
+        BeginSnapshot(firstSlice);
+        return 0;
+    }
+
+    public int RestoreSome(ReadOnlySpan<byte> slice, int bytes) => RestoreSlice(slice) ? slice.Length : -1;
 
     public bool WriteSnapshotSlice(int bytes, ByteWriter into) => true;
 

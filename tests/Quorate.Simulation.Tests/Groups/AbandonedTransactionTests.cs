@@ -95,7 +95,7 @@ public class AbandonedTransactionTests
         request.Byte((byte)operation);
         arguments(request);
         root.Store.Prepare(new PrepareContext(0, 1, 0, 1 << 20, Zxid: 1), request.Written, entry);
-        root.Store.Apply(new ApplyContext { Zxid = 1 }, entry.Written, new ByteWriter());
+        root.Store.ApplySome(new ApplyContext { Zxid = 1 }, entry.Written, 0, long.MaxValue, new ByteWriter());
         root.Store.ResetPending();
     }
 

@@ -54,6 +54,10 @@ public class ScaleTests
         cluster.Until(() => cluster.Group is { State: GroupState.Listed }, "the group is listed");
         cluster.Members[2].Kill();
         long start = cluster.Schedule.NowMicros;
+        cluster.Until(
+            () => cluster.Members.All(static m => !m.Alive || m.Member.Groups!.StuckDeletions.ValidateForcedDelete("shop") is null),
+            "the members have noticed that force is needed"
+        );
         cluster.Operator.ForceDelete("shop");
         cluster.Until(
             () => cluster.Group is { State: GroupState.Leaving } g && g.Partitions.All(static p => p.HasEnded),
