@@ -904,6 +904,8 @@ enum Mutant
     MessageHeardTwice,
 
     // Bounding a turn (turns.md)
+    MeterNeverRefuses,
+    PartialEntryVisible,
     PreparedOverLargeEnd,
     ReplyPassesLateEvents,
     WatchPassesLateEvents,

@@ -106,6 +106,8 @@ internal sealed class TurnMeter(long budget = long.MaxValue)
     public bool MayStep(TurnActivity activity)
     {
         Settle();
+        Mutants.Swap(Mutant.MeterNeverRefuses, ref _accounts[(int)activity].Spent, 0);
+        Mutants.Swap(Mutant.MeterNeverRefuses, ref _stepped, 0);
         if (_accounts[(int)activity].Spent >= Share)
             return false;
         if (_stepped >= budget)

@@ -29,6 +29,8 @@ public class MutantTests
             new WatchHistoryTests().A_follow_is_confirmed_only_when_other_replicas_keep_its_changes(),
         [Mutant.HistoryLeftOutOfSnapshot] = () => new WatchHistoryTests().The_history_survives_an_installed_snapshot(),
         [Mutant.InterestForgetsLastChange] = () => new WatchHistoryTests().A_client_finds_the_member_that_has_the_changes(),
+        [Mutant.PartialEntryVisible] = () =>
+            new TurnTests().A_ping_is_answered_while_a_batch_is_applied_and_a_read_or_the_response_waits_for_all_of_it(),
         [Mutant.PreparedOverLargeEnd] = () => new TurnTests().A_write_that_follows_the_end_of_a_large_session_finds_its_entries_deleted(),
         [Mutant.LaterChangePassesHeldReply] = () => new TurnTests().A_reply_that_waits_for_late_changes_keeps_its_place_among_them(),
         [Mutant.ReplyPassesLateChanges] = () => new TurnTests().A_reply_that_waits_for_late_changes_keeps_its_place_among_them(),

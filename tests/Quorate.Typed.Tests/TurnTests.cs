@@ -36,6 +36,25 @@ public class TurnTests
     }
 
     [Fact]
+    public void A_ping_is_answered_while_a_batch_is_applied_and_a_read_or_the_response_waits_for_all_of_it()
+    {
+        var cluster = new TypedCluster(turnWork: SmallBudget);
+        var (writer, other) = (cluster.Connect(), cluster.Connect());
+        var sessions = cluster[1].Member.Sessions;
+        writer.Change(1, "M", [.. Enumerable.Range(0, 200).Select(static key => ($"k{key:D3}", (string?)"value"))]);
+        cluster.Network.Until(() => sessions.IsBusy);
+
+        other.Ask(1, newest: false);
+        other.Ping(2);
+        other.Await(MemberFrame.Pong);
+
+        Assert.True(sessions.IsBusy);
+        Assert.Empty(other.Received.Concat(writer.Received));
+        Assert.Equal(AnswerCode.Done, writer.AwaitAnswer(1));
+        Assert.Equal(sessions.LastZxid, VersionOf(other.Await(MemberFrame.Reply, 1)));
+    }
+
+    [Fact]
     public void A_write_that_follows_the_end_of_a_large_session_finds_its_entries_deleted()
     {
         var cluster = new TypedCluster(3, gate: new AccessGate(), turnWork: 100_000);

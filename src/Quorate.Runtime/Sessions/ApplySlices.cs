@@ -14,11 +14,19 @@ internal sealed class ApplySlices(SessionContext context)
     private byte[]? _transaction;
     private int _position;
 
-    /// <summary>
-    /// Gets a value indicating whether an entry is partly applied. Meanwhile, nothing else is prepared or applied, and only pings are
-    /// answered, so the partial state stays hidden.
-    /// </summary>
+    /// <summary>Gets a value indicating whether an entry is partly applied. Meanwhile, nothing else is prepared or applied.</summary>
     public bool IsUnfinished { get; private set; }
+
+    /// <summary>Gets a value indicating whether only pings may be answered, so that the partial state stays hidden.</summary>
+    public bool IsHidden
+    {
+        get
+        {
+            bool isHidden = IsUnfinished;
+            Mutants.Swap(Mutant.PartialEntryVisible, ref isHidden, _transaction is null && IsUnfinished);
+            return isHidden;
+        }
+    }
 
     /// <summary>Gets the result of the last transaction that was applied with a request for it.</summary>
     public ReadOnlySpan<byte> Result => _result.Written;

@@ -529,7 +529,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     bool IReplicaState.IsCongested => _context.Frontend.IsCongested;
 
     /// <summary>Gets a value indicating whether clients must not see the state: it is between two positions, or broken.</summary>
-    public bool IsApplying => _applier.Slices.IsUnfinished || Bulkhead is { Failure: not null };
+    public bool IsApplying => _applier.Slices.IsHidden || Bulkhead is { Failure: not null };
 
     public void Continue() => _applier.Continue();
 
