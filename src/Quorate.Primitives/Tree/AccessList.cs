@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace Quorate.Primitives.Tree;
 
 /// <summary>An immutable access control list. Unlike the number of a list, it stays valid after its last znode has changed.</summary>
@@ -32,26 +30,20 @@ internal sealed class AccessIndex
     public AccessIndex(ReadOnlySpan<byte> list)
     {
         var entries = new AclReader(list);
-        var networks = new Dictionary<IpNetwork, int>();
-        var prefixes = new SortedSet<int>();
-        Entries = new HashedOffsets(entries.Count);
+        var prefixes = new List<int>();
+        var all = new HashedOffsets(entries.Count);
         for (int offset = entries.Position; entries.Next(); offset = entries.Position)
         {
-            if (entries.Scheme.SequenceEqual("ip"u8) && IpNetwork.TryParse(entries.Id, out var network))
-            {
+            bool isNetwork = TryGetNetwork(entries, out var network);
+            if (isNetwork && !prefixes.Contains(network.Bits))
                 prefixes.Add(network.Bits);
-                ref int perms = ref CollectionsMarshal.GetValueRefOrAddDefault(networks, network, out _);
-                if ((entries.Perms & ~perms) != 0) // one network has many spellings
-                    Entries.Add(network.Hash, offset);
-                perms |= entries.Perms;
-            }
-            else
-                Entries.Add(Identities.HashOf(entries.Scheme, entries.Id), offset);
+            all.Add(isNetwork ? network.Hash : Identities.HashOf(entries.Scheme, entries.Id), offset);
             if (entries.Scheme.SequenceEqual("sasl"u8))
                 SaslPerms |= entries.Perms;
         }
-        Entries.Sort();
-        PrefixLengths = [.. prefixes];
+        all.Sort();
+        Entries = WithoutRepeatedNetworks(all.Keys, list);
+        PrefixLengths = prefixes.ToArray();
     }
 
     public HashedOffsets Entries { get; }
@@ -64,4 +56,33 @@ internal sealed class AccessIndex
 
     /// <summary>Gets or sets the last <see cref="IdentitySet"/> that was checked, so that a request checks each list once.</summary>
     public (long Serial, int Perms) LastDecision { get; set; }
+
+    private static bool TryGetNetwork(in AclReader entry, out IpNetwork network)
+    {
+        network = default;
+        return entry.Scheme.SequenceEqual("ip"u8) && IpNetwork.TryParse(entry.Id, out network);
+    }
+
+    /// <summary>Leaves out entries that add no permission to a network, which can have many spellings. Those have adjacent keys.</summary>
+    private static HashedOffsets WithoutRepeatedNetworks(ReadOnlySpan<ulong> keys, ReadOnlySpan<byte> list)
+    {
+        var kept = new HashedOffsets(keys.Length);
+        int perms = 0;
+        for (int i = 0; i < keys.Length; i++)
+        {
+            int offset = HashedOffsets.OffsetOf(keys[i]);
+            var entry = AclReader.At(list, offset);
+            bool isRepeated =
+                i > 0
+                && HashedOffsets.HaveSameHash(keys[i - 1], keys[i])
+                && AreSameNetwork(AclReader.At(list, HashedOffsets.OffsetOf(keys[i - 1])), entry);
+            if (!isRepeated || (entry.Perms & ~perms) != 0)
+                kept.Add(keys[i], offset);
+            perms = isRepeated ? perms | entry.Perms : entry.Perms;
+        }
+        return kept;
+    }
+
+    private static bool AreSameNetwork(in AclReader first, in AclReader second) =>
+        TryGetNetwork(first, out var network) && TryGetNetwork(second, out var other) && network == other;
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Quorate.Primitives.Tree;
@@ -18,6 +19,8 @@ internal sealed class HashedOffsets(int capacity = 0)
 
     public static int OffsetOf(ulong key) => (int)(key & OffsetMask);
 
+    public static bool HaveSameHash(ulong key, ulong other) => (key ^ other) <= OffsetMask;
+
     public void Clear() => _keys.Clear();
 
     public void Add(ulong hash, int offset) => _keys.Add((hash & ~OffsetMask) | (uint)offset);
@@ -26,7 +29,19 @@ internal sealed class HashedOffsets(int capacity = 0)
     public void Sort() => _keys.Sort();
 
     /// <summary>Returns the keys of the items that may have this hash, in the order of their offsets.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)] // the search is not precompiled, and one request may repeat it 60,000 times
     public ReadOnlySpan<ulong> Find(ulong hash) => Keys[CountBelow(hash & ~OffsetMask)..CountBelow(hash | OffsetMask)];
 
-    private int CountBelow(ulong key) => Keys.BinarySearch(key) is var place && place < 0 ? ~place : place;
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private int CountBelow(ulong key)
+    {
+        var keys = Keys;
+        int low = 0;
+        for (int high = keys.Length; low < high; )
+        {
+            int middle = (low + high) / 2;
+            (low, high) = keys[middle] < key ? (middle + 1, high) : (low, middle);
+        }
+        return low;
+    }
 }

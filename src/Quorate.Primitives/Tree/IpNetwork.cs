@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Runtime.CompilerServices;
 
 namespace Quorate.Primitives.Tree;
 
@@ -8,9 +9,14 @@ namespace Quorate.Primitives.Tree;
 /// <param name="Bytes">The length of an address.</param>
 internal readonly record struct IpNetwork(UInt128 Prefix, int Bits, int Bytes)
 {
-    public ulong Hash => Hash64.Mix(Hash64.Mix(Hash64.Mix((ulong)Bytes, (ulong)Bits), (ulong)Prefix), (ulong)(Prefix >> 64));
+    public ulong Hash
+    {
+        [MethodImpl(MethodImplOptions.AggressiveOptimization)] // arithmetic of 128 bits is not precompiled, and slow until it is optimized
+        get => Hash64.Mix(Hash64.Mix(Hash64.Mix((ulong)Bytes, (ulong)Bits), (ulong)Prefix), (ulong)(Prefix >> 64));
+    }
 
     /// <summary>Returns the enclosing network that has a shorter prefix.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public IpNetwork WithPrefix(int bits) => new(bits == 0 ? 0 : Prefix >> (Bits - bits), bits, Bytes);
 
     public bool Contains(in IpNetwork address) => address.Bytes == Bytes && address.WithPrefix(Bits) == this;
@@ -32,13 +38,14 @@ internal readonly record struct IpNetwork(UInt128 Prefix, int Bits, int Bytes)
 
     public static bool TryParseAddress(ReadOnlySpan<byte> text, out IpNetwork address)
     {
-        int bytes = text.Contains((byte)':') ? 16 : 4;
-        bool isValid = bytes == 4 ? TryV4(text, out var number) : TryV6(text, out number);
-        address = new(number, bytes * 8, bytes);
+        bool isV4 = TryV4(text, out uint v4);
+        UInt128 number = v4;
+        bool isValid = isV4 || (text.Contains((byte)':') && TryV6(text, out number));
+        address = isV4 ? new(number, 32, 4) : new(number, 128, 16);
         return isValid;
     }
 
-    private static bool TryV4(ReadOnlySpan<byte> text, out UInt128 address)
+    private static bool TryV4(ReadOnlySpan<byte> text, out uint address)
     {
         address = 0;
         for (int i = 0; i < 4; i++)
@@ -62,6 +69,7 @@ internal readonly record struct IpNetwork(UInt128 Prefix, int Bits, int Bytes)
     }
 
     /// <summary>Parses groups of up to four hexadecimal digits, with at most one "::" and an optional dotted address at the end.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static bool TryV6(ReadOnlySpan<byte> text, out UInt128 address)
     {
         address = 0;
