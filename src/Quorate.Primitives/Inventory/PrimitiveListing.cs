@@ -71,18 +71,18 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
         byte[][] prefixes = readable.Any(prefix => query.Prefix.AsSpan().StartsWith(prefix))
             ? [query.Prefix]
             : [.. readable.Where(prefix => prefix.AsSpan().StartsWith(query.Prefix))];
-        byte[] from = query.From;
+        int row = table.At(table.Seek(query.From));
         foreach (var kind in s_kinds.Where(kind => query.Kind == default || kind == query.Kind))
         {
-            foreach (byte[] prefix in prefixes)
+            for (int i = 0; i < prefixes.Length && row != 0 && table.Key(row)[0] <= (byte)kind; i++)
             {
-                byte[] range = [(byte)kind, .. prefix];
-                if (range.AsSpan().SequenceCompareTo(from) > 0)
-                    from = range;
-                while (table.At(table.Seek(from)) is not 0 and var row && RowKeys.ScopeOf(table.Key(row)).StartsWith(range))
+                table.Meter.Spend(Work.Visit);
+                if (table.Key(row)[0] < (byte)kind || table.Key(row)[1..].SequenceCompareTo(prefixes[i]) < 0)
+                    row = table.At(table.Seek([(byte)kind, .. prefixes[i]]));
+                while (row != 0 && table.Key(row)[0] == (byte)kind && RowKeys.ScopeOf(table.Key(row))[1..].StartsWith(prefixes[i]))
                 {
                     yield return row;
-                    from = [.. RowKeys.ScopeOf(table.Key(row))[..^1], 1]; // the lowest key after all of its rows
+                    row = table.At(table.Seek([.. RowKeys.ScopeOf(table.Key(row))[..^1], 1])); // the lowest key after all of its rows
                 }
             }
         }
