@@ -7,7 +7,7 @@ namespace Quorate.Primitives.Tree;
 internal sealed partial class DataTree
 {
     private readonly QuotaChecker _quotaChecker;
-    private readonly QuotaTable _quotas = new();
+    private readonly QuotaTable _quotas;
     private byte[]? _ensemble;
     private long _ensembleZxid;
     private long _ensembleMillis;

@@ -154,7 +154,7 @@ internal sealed partial class DataTree
         return _owned.Next(node);
     }
 
-    private int Find(ulong hash, ReadOnlySpan<byte> path)
+    public int Find(ulong hash, ReadOnlySpan<byte> path)
     {
         Meter.Spend(Work.Lookup + path.Length);
         for (int probe = 0; _index.Find(hash, ref probe) is not 0 and var node; )

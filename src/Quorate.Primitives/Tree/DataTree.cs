@@ -35,8 +35,8 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     public DataTree(TreeOptions? options = null, IEventLog? eventLog = null)
     {
         _configured = _options = options ?? new TreeOptions();
+        _quotas = new QuotaTable(this) { IsEnforced = _options.EnforceQuota };
         _quotaChecker = new QuotaChecker(this, _quotas, eventLog);
-        _quotas.IsEnforced = _options.EnforceQuota;
         _index = new HashIndex<NodeRow>(_rows);
         _owned = new OwnedLists(_sides, _rows);
         _children = new ChildLinks(_rows, _sides);

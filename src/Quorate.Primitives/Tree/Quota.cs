@@ -2,9 +2,11 @@ using System.Buffers.Text;
 
 namespace Quorate.Primitives.Tree;
 
-/// <summary>The limits and the pending usage of one subtree.</summary>
-internal sealed class Quota(byte[] path)
+/// <summary>The limits and the usage of one subtree.</summary>
+internal sealed class Quota(byte[] path, ulong hash)
 {
+    public ulong Hash => hash;
+
     /// <summary>Gets the path of the subtree, which is empty for the root.</summary>
     public byte[] Path { get; } = path;
 
@@ -19,13 +21,29 @@ internal sealed class Quota(byte[] path)
     /// <summary>Gets or sets the parsed limits, or null until they are next needed.</summary>
     public QuotaLimits? Limits { get; set; }
 
-    /// <summary>Gets or sets the usage that pending transactions will add.</summary>
-    public long PendingNodes { get; set; }
+    /// <summary>Gets or sets the usage that was last looked up.</summary>
+    public QuotaUsage Applied { get; set; }
 
-    public long PendingBytes { get; set; }
+    /// <summary>Gets or sets the digest of the tree at that time.</summary>
+    public ulong? AppliedAt { get; set; }
+
+    /// <summary>Gets or sets the usage that pending transactions will add.</summary>
+    public QuotaUsage Pending { get; set; }
+
+    /// <summary>Gets or sets whether the request that is being prepared has changed <see cref="Pending"/>.</summary>
+    public bool IsInRequest { get; set; }
+
+    /// <summary>Gets or sets the pending usage before that request.</summary>
+    public QuotaUsage Committed { get; set; }
 
     /// <summary>Gets or sets the log time of the last warning about this quota, if there was one.</summary>
     public long? LoggedAt { get; set; }
+}
+
+/// <summary>A number of nodes, and the size of their data.</summary>
+internal readonly record struct QuotaUsage(long Nodes, long Bytes)
+{
+    public QuotaUsage Without(QuotaUsage part) => new(Nodes - part.Nodes, Bytes - part.Bytes);
 }
 
 /// <summary>The limits of a quota, where -1 means none. Only hard limits reject writes.</summary>

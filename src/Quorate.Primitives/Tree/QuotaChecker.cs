@@ -26,16 +26,13 @@ internal sealed class QuotaChecker(DataTree tree, QuotaTable quotas, IEventLog? 
     {
         if (!quotas.IsEnforced || !quotas.Any)
             return 0;
-        Quota? nearest = null;
-        foreach (var quota in quotas.Covering(path))
-            if (quota.LimitsRow != 0)
-                nearest = quota;
+        var nearest = quotas.Covering(path).FindLast(static quota => quota.LimitsRow != 0);
         if (nearest is null)
             return 0;
         var usage = UsageOf(nearest);
         var limits = nearest.Limits ??= QuotaLimits.Parse(tree.Stored(nearest.LimitsRow));
-        long nodesAfter = usage.Nodes + nearest.PendingNodes + nodes;
-        long bytesAfter = usage.Bytes + nearest.PendingBytes + bytes;
+        long nodesAfter = usage.Nodes + nearest.Pending.Nodes + nodes;
+        long bytesAfter = usage.Bytes + nearest.Pending.Bytes + bytes;
         if (nodes != 0 && !Fits(nearest, "nodes", nodesAfter, limits.HardNodes, limits.Nodes, timeMillis))
             return TreeError.QuotaExceeded;
         if (bytes != 0 && !Fits(nearest, "bytes", bytesAfter, limits.HardBytes, limits.Bytes, timeMillis))
@@ -43,8 +40,17 @@ internal sealed class QuotaChecker(DataTree tree, QuotaTable quotas, IEventLog? 
         return 0;
     }
 
-    private (long Nodes, long Bytes) UsageOf(Quota quota) =>
-        tree.Find(quota.Path) is not 0 and var top ? (1 + tree.CountBelow(top), tree.SubtreeBytes(top)) : default;
+    /// <summary>Returns the applied usage. The parts of a multi share it, because the tree does not change between them.</summary>
+    private QuotaUsage UsageOf(Quota quota)
+    {
+        if (quota.AppliedAt != tree.Digest)
+        {
+            int top = tree.Find(quota.Hash, quota.Path);
+            quota.Applied = top == 0 ? default : new(1 + tree.CountBelow(top), tree.SubtreeBytes(top));
+            quota.AppliedAt = tree.Digest;
+        }
+        return quota.Applied;
+    }
 
     private bool Fits(Quota quota, string what, long after, long hard, long soft, long timeMillis)
     {

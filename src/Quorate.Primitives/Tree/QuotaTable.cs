@@ -4,18 +4,19 @@ namespace Quorate.Primitives.Tree;
 /// Indexes quotas by path. Usage is derived from the tree and is not replicated, so it needs no repair after a restore or an upgrade. Preparing a
 /// change costs one comparison if no quota exists, and otherwise one lookup per path component.
 /// </summary>
-internal sealed class QuotaTable
+internal sealed class QuotaTable(DataTree tree)
 {
     private static ReadOnlySpan<byte> QuotaRoot => "/zookeeper/quota"u8;
 
-    private readonly Dictionary<ulong, Quota> _byHash = [];
+    private readonly Dictionary<int, Quota> _byHash = [];
     private readonly Dictionary<int, Quota> _byStats = [];
     private readonly List<Quota> _over = [];
-    private readonly List<Ahead> _uncommitted = [];
+    private readonly ByteWriter _overPath = new();
+    private readonly List<Quota> _uncommitted = [];
     private readonly Queue<Ahead> _ahead = new();
 
     /// <summary>The usage that a pending transaction adds to a quota.</summary>
-    private readonly record struct Ahead(Quota Quota, long Sequence, int Nodes, long Bytes);
+    private readonly record struct Ahead(Quota Quota, long Sequence, QuotaUsage Usage);
 
     public bool Any => _byHash.Count > 0;
 
@@ -25,13 +26,20 @@ internal sealed class QuotaTable
     /// <summary>Returns the quotas that cover a path, from the root down. The list is valid until the next call.</summary>
     public List<Quota> Covering(ReadOnlySpan<byte> path)
     {
+        if (path.SequenceEqual(_overPath.Written) && !path.IsEmpty)
+            return _over; // a change is checked, and then expected
+        _overPath.Clear();
+        _overPath.Bytes(path);
         _over.Clear();
         ulong hash = TreePaths.RootHash;
-        int end = 0;
-        while (true)
+        for (int end = 0, compared = 0; ; )
         {
-            if (Find(hash, path[..end]) is { } quota)
+            tree.Meter.Spend(Work.Visit);
+            if (Find(hash, path[..end], compared) is { } quota)
+            {
                 _over.Add(quota);
+                compared = end;
+            }
             if (end >= path.Length)
                 return _over;
             int slash = path[(end + 1)..].IndexOf((byte)'/');
@@ -48,30 +56,36 @@ internal sealed class QuotaTable
             return;
         foreach (var quota in Covering(path))
         {
-            _uncommitted.Add(new Ahead(quota, 0, nodes, bytes));
-            quota.PendingNodes += nodes;
-            quota.PendingBytes += bytes;
+            if (!quota.IsInRequest)
+            {
+                (quota.IsInRequest, quota.Committed) = (true, quota.Pending);
+                _uncommitted.Add(quota);
+            }
+            quota.Pending = new(quota.Pending.Nodes + nodes, quota.Pending.Bytes + bytes);
         }
     }
 
     public void Commit(long sequence)
     {
-        foreach (var ahead in _uncommitted)
-            _ahead.Enqueue(ahead with { Sequence = sequence });
+        foreach (var quota in _uncommitted)
+        {
+            _ahead.Enqueue(new Ahead(quota, sequence, quota.Pending.Without(quota.Committed)));
+            quota.IsInRequest = false;
+        }
         _uncommitted.Clear();
     }
 
     public void Rollback()
     {
-        foreach (var ahead in _uncommitted)
-            Forget(ahead);
+        foreach (var quota in _uncommitted)
+            (quota.IsInRequest, quota.Pending) = (false, quota.Committed);
         _uncommitted.Clear();
     }
 
     public void Release(long sequence)
     {
-        while (_ahead.Count > 0 && _ahead.Peek().Sequence <= sequence)
-            Forget(_ahead.Dequeue());
+        while (_ahead.TryPeek(out var ahead) && ahead.Sequence <= sequence)
+            ahead.Quota.Pending = ahead.Quota.Pending.Without(_ahead.Dequeue().Usage);
     }
 
     /// <summary>Returns the quota whose usage this row shows.</summary>
@@ -86,8 +100,8 @@ internal sealed class QuotaTable
         var quota = Find(hash, target);
         if (quota is null)
         {
-            quota = new Quota(target.ToArray()) { Next = _byHash.GetValueOrDefault(hash) };
-            _byHash[hash] = quota;
+            _byHash[(int)hash] = quota = new Quota(target.ToArray(), hash) { Next = _byHash.GetValueOrDefault((int)hash) };
+            _overPath.Clear();
         }
         if (isStats)
             _byStats[quota.StatsRow = row] = quota;
@@ -118,7 +132,7 @@ internal sealed class QuotaTable
         else if (_byStats.Remove(quota.StatsRow))
             quota.StatsRow = 0;
         if (quota.LimitsRow == 0 && quota.StatsRow == 0)
-            Drop(hash, quota);
+            Drop((int)hash, quota);
     }
 
     /// <summary>Invalidates the cached limits if the changed node holds them.</summary>
@@ -135,14 +149,9 @@ internal sealed class QuotaTable
     {
         _byHash.Clear();
         _byStats.Clear();
+        _overPath.Clear();
         _uncommitted.Clear();
         _ahead.Clear();
-    }
-
-    private static void Forget(in Ahead ahead)
-    {
-        ahead.Quota.PendingNodes -= ahead.Nodes;
-        ahead.Quota.PendingBytes -= ahead.Bytes;
     }
 
     /// <summary>Extracts PATH from /zookeeper/quota/PATH/zookeeper_limits or zookeeper_stats. It is empty for the root.</summary>
@@ -160,16 +169,21 @@ internal sealed class QuotaTable
         return true;
     }
 
-    private Quota? Find(ulong hash, ReadOnlySpan<byte> path)
+    /// <param name="from">The length of an enclosing quota's path. The hash stands for that part, or nested quotas would take quadratic time.</param>
+    private Quota? Find(ulong hash, ReadOnlySpan<byte> path, int from = 0)
     {
-        var quota = _byHash.GetValueOrDefault(hash);
-        while (quota is not null && !path.SequenceEqual(quota.Path))
+        _byHash.TryGetValue((int)hash, out var quota);
+        while (
+            quota is not null
+            && !(quota.Hash == hash && quota.Path.Length == path.Length && path[from..].SequenceEqual(quota.Path.AsSpan(from)))
+        )
             quota = quota.Next;
         return quota;
     }
 
-    private void Drop(ulong hash, Quota quota)
+    private void Drop(int hash, Quota quota)
     {
+        _overPath.Clear();
         var first = _byHash[hash];
         if (first == quota)
         {
