@@ -4,9 +4,9 @@ using Quorate.Wire;
 namespace Quorate.Primitives;
 
 /// <summary>
-/// Holds the rows as the leader's prepared but unapplied transactions leave them. Each row is complete and carries the sequence number of
-/// its last change, so it can be dropped once that change is applied. A request's changes take effect with <see cref="Commit"/> and are
-/// undone by <see cref="Rollback"/>.
+/// Holds the rows as the leader's prepared but unapplied transactions leave them. Each row carries the sequence number of its last
+/// change, so it can be dropped once that change is applied. A value is never copied unless the change writes it. A request's changes take
+/// effect with <see cref="Commit"/> and are undone by <see cref="Rollback"/>.
 /// </summary>
 internal sealed class PendingRows(RowTable applied)
 {
@@ -50,6 +50,9 @@ internal sealed class PendingRows(RowTable applied)
         public int Row;
         public bool IsNew;
         public bool Existed;
+
+        /// <summary>Whether the row no longer shares its value with <see cref="Before"/>.</summary>
+        public bool HasNewValue;
         public RowChanges What;
         public StoredRow Before;
     }
@@ -123,14 +126,7 @@ internal sealed class PendingRows(RowTable applied)
     }
 
     /// <summary>Sets the expiry of an existing row, and keeps its version.</summary>
-    /// <param name="value">The row's current value.</param>
-    public void SetExpiry(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, RowExpiry end)
-    {
-        int row = Touch(key);
-        SetAside(_rows[row].Value, _rows[row].ValueLength);
-        _rows.SetValueAside(row, value);
-        _rows.SetExpiry(row, end);
-    }
+    public void SetExpiry(ReadOnlySpan<byte> key, RowExpiry end) => _rows.SetExpiry(Touch(key), end);
 
     /// <param name="isTold">Whether the row expired, so that its primitive is notified if it requested that.</param>
     public void Delete(ReadOnlySpan<byte> key, bool isTold = false)
@@ -148,14 +144,15 @@ internal sealed class PendingRows(RowTable applied)
         if (above == 0 && below == 0)
             return;
         ref var last = ref above != 0 ? ref _rows[above] : ref applied[below];
-        if (last.Owner != session || !Exists(last))
-            return;
-        var value = above != 0 ? _rows.Value(above) : applied.Value(below);
-        int row = Touch(key);
-        SetAside(_rows[row].Value, _rows[row].ValueLength);
-        _rows.SetValueAside(row, value);
-        _rows.SetOwner(row, StoredRow.Orphaned);
+        if (last.Owner == session && Exists(last))
+            _rows.SetOwner(Touch(key), StoredRow.Orphaned);
     }
+
+    /// <summary>Returns the value of a pending row that exists.</summary>
+    public ReadOnlySpan<byte> ValueOf(int row) => ValueOf(_rows[row], _rows.Key(row));
+
+    private ReadOnlySpan<byte> ValueOf(StoredRow row, ReadOnlySpan<byte> key) =>
+        (row.Flags & RowFlags.HasAppliedValue) != 0 ? applied.Value(applied.Find(key)) : _rows.ValueOf(row);
 
     /// <summary>Records a prepared session end. The session's rows count as deleted from now on.</summary>
     public void End(long sequence, long session)
@@ -196,7 +193,7 @@ internal sealed class PendingRows(RowTable applied)
         {
             write = write with
             {
-                Previous = touched.IsNew ? applied.Value(applied.Find(key)) : _rows.ValueOf(touched.Before),
+                Previous = ValueOf(touched.Before, key),
                 PreviousVersion = touched.Before.Version,
                 PreviousTtlMillis = touched.Before.Ttl,
             };
@@ -219,7 +216,7 @@ internal sealed class PendingRows(RowTable applied)
         for (int t = 0; t < _touchedCount; t++)
         {
             ref var touched = ref _touched[t];
-            if (!touched.IsNew)
+            if (touched.HasNewValue)
                 _rows.Free(touched.Before.Value, touched.Before.ValueLength);
             ref var side = ref _sides[touched.Row];
             side.Sequence = sequence;
@@ -245,7 +242,8 @@ internal sealed class PendingRows(RowTable applied)
                 continue;
             }
             ref var row = ref _rows[touched.Row];
-            _rows.Free(row.Value, row.ValueLength);
+            if (touched.HasNewValue)
+                _rows.Free(row.Value, row.ValueLength);
             _rows.SetPiece(touched.Row, touched.Before.Value, touched.Before.ValueLength);
             row = touched.Before;
         }
@@ -292,13 +290,11 @@ internal sealed class PendingRows(RowTable applied)
             };
             side.Touched = _touchedCount;
             RequestBytes += key.Length + ChangeBytes;
-            if (!isNew)
-                _rows.SetPiece(row, 0, 0); // the saved state now owns the value
         }
         return row;
     }
 
-    /// <summary>Copies an applied row to the pending rows, without its value, which every change replaces or deletes.</summary>
+    /// <summary>Copies an applied row to the pending rows, without its value.</summary>
     private int Copy(ReadOnlySpan<byte> key)
     {
         if (_unordered == MaxUnordered)
@@ -317,7 +313,7 @@ internal sealed class PendingRows(RowTable applied)
             r.Owner = a.Owner;
             r.Version = a.Version;
             r.Created = a.Created;
-            r.Flags = a.Flags;
+            r.Flags = a.Flags | RowFlags.HasAppliedValue;
             r.ExpiresAt = a.ExpiresAt;
             r.Ttl = a.Ttl;
         }
@@ -336,7 +332,9 @@ internal sealed class PendingRows(RowTable applied)
             r.ExpiresAt = r.Ttl = 0;
             touched.What = RowChanges.New;
         }
-        SetAside(r.Value, r.ValueLength);
+        if (touched.HasNewValue)
+            SetAside(r.Value, r.ValueLength);
+        touched.HasNewValue = true;
         _rows.SetValueAside(row, value);
         r.Owner = owner;
         r.Flags = RowFlags.InUse | marks;

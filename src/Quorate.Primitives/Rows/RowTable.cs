@@ -452,7 +452,7 @@ internal sealed class RowTable : IMeasuredState
     }
 
     /// <summary>Replaces a row's value without freeing the old one. The caller must pass that to <see cref="Free"/>.</summary>
-    public void SetValueAside(int row, ReadOnlySpan<byte> value) => SetPiece(row, _bytes.Store(value), value.Length);
+    public void SetValueAside(int row, ReadOnlySpan<byte> value) => SetPiece(row, Charge(value.Length, _bytes.Store(value)), value.Length);
 
     /// <summary>Gets the value of a copy of a row, as long as that value is not freed.</summary>
     public ReadOnlySpan<byte> ValueOf(StoredRow copy) => _bytes.Span(copy.Value, copy.ValueLength);

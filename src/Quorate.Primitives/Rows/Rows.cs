@@ -213,7 +213,7 @@ internal sealed class Rows
     {
         SpendChange(key, default);
         if (TryGet(key, out var row) && (lifeMillis != 0 || row.TtlMillis != 0))
-            _pending.SetExpiry(Changed(key), row.Value, ExpiryOf(lifeMillis));
+            _pending.SetExpiry(Changed(key), ExpiryOf(lifeMillis));
     }
 
     /// <summary>Replaces the time to live of an expiring row. It still counts from when the earlier one began.</summary>
@@ -221,7 +221,7 @@ internal sealed class Rows
     {
         SpendChange(key, default);
         if (TryGet(key, out var row))
-            _pending.SetExpiry(Changed(key), row.Value, new RowExpiry(row.ExpiresAt - row.TtlMillis + ttlMillis, ttlMillis));
+            _pending.SetExpiry(Changed(key), new RowExpiry(row.ExpiresAt - row.TtlMillis + ttlMillis, ttlMillis));
     }
 
     private RowExpiry ExpiryOf(long lifeMillis) => lifeMillis == 0 ? default : new RowExpiry(_runningMillis + lifeMillis, lifeMillis);
@@ -456,7 +456,7 @@ internal sealed class Rows
         return new Row
         {
             Key = table.Key(found)[_scope..],
-            Value = table.Value(found),
+            Value = table == _applied ? table.Value(found) : _pending.ValueOf(found),
             Version = row.Version,
             Created = row.Created,
             Owner = row.Owner,

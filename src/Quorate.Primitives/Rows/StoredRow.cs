@@ -73,6 +73,9 @@ internal enum RowFlags : byte
 
     /// <summary>In a snapshot, the row's expiry follows.</summary>
     HasExpiry = 8,
+
+    /// <summary>A pending row has no value of its own, because it keeps that of the applied row.</summary>
+    HasAppliedValue = 16,
 }
 
 /// <summary>A row as a function or a reader sees it. Its spans are valid until the function returns.</summary>

@@ -13,6 +13,8 @@ internal static class StoredDataCases
     /// <summary>The rows that cost as much as one slice of a snapshot, or one response of a backup.</summary>
     private const int SliceRows = 500;
 
+    private const string QuotaRoot = "/zookeeper/quota";
+
     public static IEnumerable<GrowthCase> All =>
         [
             Values("removed keys", static t => ChangeRows(t, static key => Data.Change(DataAction.Remove, key, []))),
@@ -20,9 +22,11 @@ internal static class StoredDataCases
             Values("keys that get a time to live", static t =>
                 ChangeRows(t, static key => Data.Change(DataAction.Expire, key, [], 60_000))
             ),
+            Values("renewals of one key", RenewOneKey),
             Values("deletes of a multi", static t => ChangeNodes(t, OpCode.Delete, static path => [path, AnyVersion])),
             Values("writes of a multi", static t => ChangeNodes(t, OpCode.SetData, static path => [path, "v", AnyVersion])),
-            new("quota usage", "nested quotas x znodes", ReadNestedQuotas) { Size = 50, StepRows = static n => n * n / 40 },
+            Quotas("reads of their usage", ReadUsage),
+            Quotas("creates of a multi", CreateBelowQuotas),
             Lists("snapshot", static t => MeasureCopy(t, () => Snapshot(t, t.Cluster.Leader))),
             Lists("backup", static t => MeasureCopy(t, new BackupClient(t.Cluster).CopyRoot)),
             Lists("catching up", CatchUp),
@@ -59,6 +63,12 @@ internal static class StoredDataCases
         t.Measure(t.N * t.N, () => Data.Write(t, t.Each(i => change(Key(i)))));
     }
 
+    private static void RenewOneKey(Trial t)
+    {
+        Data.Write(t, Data.Change(DataAction.Set, Key(0), new byte[t.N * ItemBytes])).Wait();
+        t.Measure(2 * t.N, () => Data.Write(t, t.Each(static _ => Data.Change(DataAction.Expire, Key(0), [], 60_000))));
+    }
+
     private static void ChangeNodes(Trial t, int op, Func<string, object[]> part)
     {
         CreateParent(t);
@@ -67,15 +77,30 @@ internal static class StoredDataCases
         t.Measure(t.N * t.N, () => t.ZooKeeper.Multi(OpCode.Multi, op, t.Each(i => part(Child(i)))));
     }
 
-    private static void ReadNestedQuotas(Trial t)
+    /// <summary>A request has up to N paths of N levels.</summary>
+    private static GrowthCase Quotas(string requests, Action<Trial> run) =>
+        new("quotas", "nested quotas x " + requests, run) { Size = 150, StepRows = static n => n * n / 20 };
+
+    /// <summary>Creates N levels with a quota each, and returns their paths.</summary>
+    private static List<string> CreateNestedQuotas(Trial t)
     {
-        const string quotas = "/zookeeper/quota";
         var levels = t.Each(static i => string.Concat(Enumerable.Repeat("/a", i + 1)));
         CreateAll(t.ZooKeeper, [.. levels, .. Times(10 * t.N, i => $"{levels[^1]}/{Key(i)}")]);
-        var stats = levels.ConvertAll(static level => $"{quotas}{level}/zookeeper_stats");
-        CreateAll(t.ZooKeeper, [.. levels.Select(static level => quotas + level), .. stats]);
-        var reads = stats.Select(static path => new object[] { path, false });
-        t.Measure(stats.Sum(static path => path.Length) / 16, () => t.ZooKeeper.Multi(OpCode.MultiRead, OpCode.GetData, reads));
+        string[] nodes = ["", "/zookeeper_stats", "/zookeeper_limits"];
+        CreateAll(t.ZooKeeper, levels.SelectMany(level => nodes.Select(node => QuotaRoot + level + node)));
+        return levels;
+    }
+
+    private static void ReadUsage(Trial t)
+    {
+        var reads = CreateNestedQuotas(t).ConvertAll(static level => new object[] { $"{QuotaRoot}{level}/zookeeper_stats", false });
+        t.Measure(t.N * t.N / 8, () => t.ZooKeeper.Multi(OpCode.MultiRead, OpCode.GetData, reads));
+    }
+
+    private static void CreateBelowQuotas(Trial t)
+    {
+        string parent = CreateNestedQuotas(t)[^1];
+        t.Measure(t.N * t.N / 8, () => t.ZooKeeper.Multi(OpCode.Multi, OpCode.Create, t.Each(i => Node($"{parent}/new{i}"))));
     }
 
     private static void Snapshot(Trial t, GrowthMember member)

@@ -129,7 +129,10 @@ internal sealed class GrowthMember : IFrontendFactory, IEventLog
         MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.Messages | MemberFeatures.AllRules;
 
     IStateMachine IFrontendFactory.CreateMachine() =>
-        new PartitionStateMachine(own: new Dictionary<string, CustomFunction> { [Trial.CustomKind] = StoreKey });
+        new PartitionStateMachine(
+            new() { EnforceQuota = true },
+            own: new Dictionary<string, CustomFunction> { [Trial.CustomKind] = StoreKey }
+        );
 
     IStateMachine IFrontendFactory.CreatePartitionMachine() => new PartitionStateMachine();
 
