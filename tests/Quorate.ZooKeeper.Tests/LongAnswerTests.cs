@@ -213,6 +213,30 @@ public sealed class LongAnswerTests
         Assert.Equal(0, server.Frontend.Long.Count);
     }
 
+    [Fact]
+    public void A_session_is_renewed_while_its_ping_is_behind_a_list_that_waits_for_the_meter()
+    {
+        var server = Slices.ServerWith(20_000, turnWork: 100_000);
+        var clients = Enumerable.Range(0, 20).Select(i => server.Connect($"127.0.0.1:{41_000 + i}")).ToList();
+        foreach (var client in clients)
+        {
+            client.Post(OpCode.GetChildren, RawClient.PathFlag("/p"));
+            client.Post(OpCode.Exists, RawClient.PathFlag("/p"));
+        }
+        for (int period = 0; period < 15; period++)
+        {
+            server.Sessions.Touched.Clear();
+            for (int turn = 0; turn < 4; turn++)
+            {
+                server.Advance(100);
+                server.Turn();
+                clients.FindAll(static client => client.Connection.Flushed).ForEach(static client => client.TakeBytes());
+            }
+            Assert.Equal(clients.Count, server.Sessions.Touched.Distinct().Count());
+        }
+        Assert.Equal(clients.Count, server.Frontend.Long.Count);
+    }
+
     private static Action<ByteWriter> Reads(params (int Op, string Path)[] parts) =>
         w =>
         {

@@ -110,6 +110,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     internal long LeftBytes => _stage == Stage.Gone ? 0 : _left;
 
     internal bool HoldsOutput => _stage != Stage.Gone && (Unsent > 0 || IsBehind || (_hold & Hold.Output) != 0);
+    internal bool AwaitsLongResponse => (Unsent == 0 || _waitsToSend) && (_hold & Hold.Answer) != 0;
 
     /// <summary>Gets the memory that is held until the client reads.</summary>
     internal long UnreadBytes => _stage == Stage.Gone ? 0 : Unsent + BehindBytes + KeptBytes;

@@ -80,5 +80,8 @@ internal sealed class TurnQueues(TurnMeter meter)
             client.RenewWhileWaiting();
         foreach (var client in _awaitingApply)
             client.RenewWhileWaiting();
+        foreach (var client in _late)
+            if (client.AwaitsLongResponse) // the client has read everything, and its pings are not read until the response is complete
+                client.RenewWhileWaiting();
     }
 }
