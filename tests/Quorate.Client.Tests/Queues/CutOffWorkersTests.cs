@@ -47,7 +47,8 @@ public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixt
     {
         await using var proxy = new Relay(member.Address);
         await using var client = Connect(proxy);
-        var item = await client.GetWorkQueue<int>("cut", s_options).TakeAsync();
+        using var waiting = new CancellationTokenSource(Wait.Timeout); // without a token, the first connection has only the session timeout
+        var item = await client.GetWorkQueue<int>("cut", s_options).TakeAsync(waiting.Token);
         proxy.IsOpen = false;
         proxy.Cut();
         await using var takenOver = await direct.TakeAsync();
