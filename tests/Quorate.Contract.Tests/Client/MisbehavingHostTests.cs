@@ -155,8 +155,15 @@ public sealed class MisbehavingHostTests
         await application.WaitForAsync("worked on an item");
     }
 
-    /// <summary>Runs one application for each misbehavior, and interrupts their member for longer than their sessions last.</summary>
+    /// <summary>Repeats a run if the runtime aborts on the full heap (hosts.md §3), as .NET 8 does in up to one of 30.</summary>
     private static async Task LoseAndRecoverAsync(params Misbehavior[] misbehaviors)
+    {
+        for (int run = 1; !await TryLoseAndRecoverAsync(misbehaviors); run++)
+            Assert.True(run < 4, "Four runs in a row were aborted on the full heap.");
+    }
+
+    /// <summary>Runs one application for each misbehavior, and interrupts their member for longer than their sessions last.</summary>
+    private static async Task<bool> TryLoseAndRecoverAsync(Misbehavior[] misbehaviors)
     {
         await using var cluster = await StartAsync();
         var applications = misbehaviors.Select(_ => Connect(cluster)).ToList();
@@ -174,12 +181,20 @@ public sealed class MisbehavingHostTests
 
             await using var other = cluster.Connect();
             await ForEach((application, i) => AssertRecoversAsync(application, other, $"{i}"));
+            return true;
+        }
+        catch (Exception) when (applications.Where((_, i) => misbehaviors[i].HasFlag(Misbehavior.NoMemory)).Any(WasAborted))
+        {
+            return false;
         }
         finally
         {
             applications.ForEach(static application => application.Dispose());
         }
     }
+
+    private static bool WasAborted(TestApplication application) =>
+        application.Process.WaitForExit(5) && application.Process.ExitCode == 128 + ChildProcess.SigAbort;
 
     private static Task<ProcessCluster> StartAsync() =>
         ProcessCluster.StartAsync(1, new ClusterOptions { ElectionTimeoutMs = 300, Settings = ["maxSessionTimeout=2min"] });

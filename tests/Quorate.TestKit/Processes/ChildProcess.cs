@@ -12,6 +12,7 @@ namespace Quorate.TestKit;
 public sealed partial class ChildProcess : IDisposable
 {
     public const int SigInt = 2;
+    public const int SigAbort = 6;
     public const int SigKill = 9;
     public const int SigTerm = 15;
     public static readonly int SigCont = OperatingSystem.IsLinux() ? 18 : 19;
