@@ -905,6 +905,8 @@ enum Mutant
 
     // Bounding a turn (turns.md)
     MeterNeverRefuses,
+    WatchersIgnoreMeter,
+    ExpiriesIgnoreMeter,
     PartialEntryVisible,
     PreparedOverLargeEnd,
     ReplyPassesLateEvents,

@@ -79,6 +79,9 @@ internal sealed class TurnMeter(long budget = long.MaxValue)
     /// <summary>Gets the activity to which work is charged.</summary>
     public TurnActivity Current => _current;
 
+    /// <summary>Returns the units of its share that an activity has used, up to the end of its last step.</summary>
+    public long SpentOn(TurnActivity activity) => _accounts[(int)activity].Spent;
+
     public void Spend(long units) => _total += units;
 
     /// <summary>Renews the budget. If the last turn had none left for an activity, those that have used their share wait for it.</summary>

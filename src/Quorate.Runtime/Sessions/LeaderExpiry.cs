@@ -139,7 +139,7 @@ internal sealed class LeaderExpiry(
             untilFirstExpiry = Math.Min(untilFirstExpiry, remaining);
             if (remaining >= 0 || prepare.HasEnded(s.Id) || (s == context.Table.HoldBack && !isComplete))
                 continue;
-            if (prepare.IsEnding || !proposals.MayPrepare(budget))
+            if (prepare.IsEnding || !MayExpire(budget))
             {
                 _nextCheck = 0;
                 return;
@@ -148,6 +148,13 @@ internal sealed class LeaderExpiry(
         }
         _nextSession = 0;
         _nextCheck = isComplete ? Math.Max(_nextCheck, context.NowMicros + untilFirstExpiry) : 0;
+    }
+
+    private bool MayExpire(long budget)
+    {
+        bool mayPrepare = proposals.MayPrepare(budget);
+        Mutants.Swap(Mutant.ExpiriesIgnoreMeter, ref mayPrepare, proposals.Fits(budget));
+        return mayPrepare;
     }
 
     private void Expire(Session session, ref long budget)

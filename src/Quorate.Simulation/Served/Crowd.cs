@@ -50,8 +50,14 @@ internal sealed class Crowd : ClientTurns
             client.Check();
     }
 
-    public void CloseSession()
+    /// <summary>Ends all sessions. If the machine fails instead of closing them, they expire together.</summary>
+    public void Leave(bool fails)
     {
+        if (fails)
+        {
+            _clients.Clear();
+            Network.Kill();
+        }
         foreach (var client in _clients)
             client.Client.Close();
         WakeSoon();

@@ -208,7 +208,7 @@ internal sealed class ServedWorld : IMemberWorld
         _crowd?.Check();
         foreach (var client in _clients)
             client.CloseSession();
-        _crowd?.CloseSession();
+        _crowd?.Leave(fails: _seed % 2 == 1);
         _limitUser?.Close();
         _adapters?.Close();
         _groups?.Leave(_faults.RestartAll);

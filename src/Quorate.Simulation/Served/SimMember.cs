@@ -30,8 +30,6 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     private const long HandOverMicros = 2_000_000,
         CloseMicros = 1_000_000;
     public const int LongestTimeoutMillis = 20_000;
-    private const int StepWorkPerEntryByte = 24;
-    private const int RestoredSliceWork = SnapshotRestore.WorkPerByte * LogCompactor.SliceBytes;
     private const int PeerPort = 7101,
         ClientPort = 2181;
     private readonly IMemberWorld _world;
@@ -90,9 +88,6 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 
     /// <summary>Gets its <see cref="MemberOptions.TurnWork"/>.</summary>
     public long TurnWork { get; init; } = Limits.TurnWork;
-
-    /// <summary>Gets the most work of one step. It replaces <see cref="Limits.StepWork"/>, because entries are small.</summary>
-    public long StepWork => Math.Min(Limits.StepWork, StepWorkPerEntryByte * (long)EntryBytes + RestoredSliceWork);
 
     public SimNetwork Network { get; }
 
@@ -282,8 +277,7 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         long wake = member.Poll(now);
         Network.Collect();
         IsWorking = false;
-        if (member.Meter.Spent > TurnWork + StepWork)
-            throw new BreachException("TurnsBounded", $"n{Number} spent {member.Meter.Spent} in a turn; its budget is {TurnWork}");
+        TurnChecker.Check(Number, member.Meter, EntryBytes);
         if (member.ForcedStop is { } forced)
         {
             Note(Severity.Error, $"stops: {forced.Message}");

@@ -85,7 +85,9 @@ internal sealed class EventDispatcher(ZooKeeperFrontend frontend, TurnMeter mete
         {
             if (slot >= 0 && frontend.Slots[slot] is { } client && client.MayReceiveEvent(item.Access))
                 client.SendEvent(item.Block, item.Index, isLate: IsLate);
-            if (!meter.MayStep(TurnActivity.Notifying))
+            bool mayContinue = meter.MayStep(TurnActivity.Notifying);
+            Mutants.Swap(Mutant.WatchersIgnoreMeter, ref mayContinue, true);
+            if (!mayContinue)
                 return false;
         }
         return true;

@@ -1,0 +1,24 @@
+using Quorate.Runtime.Replica;
+
+namespace Quorate.Simulation.Served;
+
+/// <summary>Checks TurnsBounded (turns.md §1). Simulated entries are small, so the steps are smaller than <see cref="Limits.StepWork"/>.</summary>
+internal static class TurnChecker
+{
+    private const int WorkPerEntryByte = 24;
+    private const int RestoredSliceWork = SnapshotRestore.WorkPerByte * LogCompactor.SliceBytes;
+
+    public static void Check(int member, TurnMeter meter, int entryBytes)
+    {
+        long entryStep = WorkPerEntryByte * (long)entryBytes;
+        Require("in a turn", meter.Spent, meter.Budget, entryStep + RestoredSliceWork);
+        Require("on preparing", meter.SpentOn(TurnActivity.Preparing), meter.Share, entryStep);
+        Require("on watchers", meter.SpentOn(TurnActivity.Notifying), meter.Share, Work.Send + entryBytes);
+
+        void Require(string what, long spent, long budget, long step)
+        {
+            if (spent > budget + Math.Min(step, Limits.StepWork))
+                throw new BreachException("TurnsBounded", $"n{member} spent {spent} {what}, with a budget of {budget} and steps of {step}");
+        }
+    }
+}
