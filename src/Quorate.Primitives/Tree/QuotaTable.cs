@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
@@ -24,6 +26,7 @@ internal sealed class QuotaTable(DataTree tree)
     public bool IsEnforced { get; set; }
 
     /// <summary>Returns the quotas that cover a path, from the root down. The list is valid until the next call.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public List<Quota> Covering(ReadOnlySpan<byte> path)
     {
         if (path.SequenceEqual(_overPath.Written) && !path.IsEmpty)
@@ -42,14 +45,14 @@ internal sealed class QuotaTable(DataTree tree)
             }
             if (end >= path.Length)
                 return _over;
-            int slash = path[(end + 1)..].IndexOf((byte)'/');
-            int next = slash < 0 ? path.Length : end + 1 + slash;
+            int next = TreePaths.EndOfName(path, end);
             hash = TreePaths.ChildHash(hash, path[(end + 1)..next]);
             end = next;
         }
     }
 
     /// <summary>Counts a change that is being prepared, until <see cref="Rollback"/>, or until it is applied.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Expect(ReadOnlySpan<byte> path, int nodes, long bytes)
     {
         if (!Any || (nodes == 0 && bytes == 0))
@@ -170,6 +173,7 @@ internal sealed class QuotaTable(DataTree tree)
     }
 
     /// <param name="from">The length of an enclosing quota's path. The hash stands for that part, or nested quotas would take quadratic time.</param>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private Quota? Find(ulong hash, ReadOnlySpan<byte> path, int from = 0)
     {
         _byHash.TryGetValue((int)hash, out var quota);

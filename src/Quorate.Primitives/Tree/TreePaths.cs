@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Quorate.Primitives.Tree;
@@ -14,6 +15,7 @@ internal static class TreePaths
     public static ulong ChildHash(ulong parent, ReadOnlySpan<byte> name) => Hash64.Of(name, parent);
 
     /// <summary>Hashes a path. Returns false if it lacks the leading slash or has an empty component. "" and "/" are the root.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static bool TryHash(ReadOnlySpan<byte> path, out ulong hash)
     {
         hash = RootHash;
@@ -21,18 +23,27 @@ internal static class TreePaths
             return true;
         if (path[0] != '/')
             return false;
-        var rest = path[1..];
-        while (true)
+        for (int slash = 0, end; slash < path.Length; slash = end)
         {
-            int slash = rest.IndexOf((byte)'/');
-            var name = slash < 0 ? rest : rest[..slash];
-            if (name.IsEmpty)
+            end = EndOfName(path, slash);
+            if (end == slash + 1)
                 return false;
-            hash = ChildHash(hash, name);
-            if (slash < 0)
-                return true;
-            rest = rest[(slash + 1)..];
+            hash = ChildHash(hash, path[(slash + 1)..end]);
         }
+        return true;
+    }
+
+    /// <summary>
+    /// Finds the end of the name that follows a slash. One request can have 500,000 names, and the framework's search is several times
+    /// slower on a new member, while the runtime profiles it.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int EndOfName(ReadOnlySpan<byte> path, int slash)
+    {
+        int end = slash + 1;
+        while (end < path.Length && path[end] != '/')
+            end++;
+        return end;
     }
 
     public static bool IsRoot(ReadOnlySpan<byte> path) => path.Length == 0 || (path.Length == 1 && path[0] == '/');
@@ -57,6 +68,7 @@ internal static class TreePaths
         || path.SequenceEqual("/zookeeper/config"u8);
 
     /// <summary>Validates a path like ZooKeeper's PathUtils.validatePath.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static bool IsValid(ReadOnlySpan<byte> path)
     {
         if (path.IsEmpty || path[0] != '/')
@@ -85,7 +97,7 @@ internal static class TreePaths
         return IsComponent(path[start..]);
     }
 
-    private static bool IsComponent(ReadOnlySpan<byte> name) => !name.IsEmpty && !name.SequenceEqual("."u8) && !name.SequenceEqual(".."u8);
+    private static bool IsComponent(ReadOnlySpan<byte> name) => name is not ([] or [(byte)'.'] or [(byte)'.', (byte)'.']);
 
     // Above the BMP Java sees two surrogates, and refuses them.
     private static bool IsAllowed(int c) => c is > 0x9f and < 0xd800 or > 0xf8ff and < 0xfff0;
