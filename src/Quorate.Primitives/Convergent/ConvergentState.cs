@@ -21,6 +21,9 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     /// <summary>The maximum number of siblings that local writes may leave in an entry.</summary>
     public const int MaxSiblings = 100;
 
+    /// <summary>The work of recording a change in the context and in the tree.</summary>
+    private const int MergeWork = 4 * Work.Change;
+
     private readonly RowTable _rows = CreateRows();
     private readonly List<Dot> _replaced = [];
     private readonly ByteWriter _value = new(256);
@@ -127,6 +130,9 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         _change.Bool(false);
         return ApplyLocalChange();
     }
+
+    /// <summary>Estimates the work of changing an entry, which is copied and hashed before and after.</summary>
+    public static long WorkOfChange(ReadOnlySpan<byte> siblings) => MergeWork + 4L * siblings.Length;
 
     public static bool IsCounter(ReadOnlySpan<byte> key) => key is [(byte)PrimitiveKind.Counter, ..];
 
@@ -291,6 +297,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     {
         int row = _rows.Find(key);
         bool adds = added.Dot != default;
+        Meter.Spend(MergeWork);
         if (!adds && (row == 0 || KeepsAll(_rows.Value(row), keeps)))
             return; // copying and hashing a large entry is slow
         _value.Clear();
@@ -311,6 +318,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
             added.Write(_value);
         if (IsCounter(key))
             DropReplacedShares();
+        Meter.Spend(2L * (_value.Length + (row == 0 ? 0 : _rows.Value(row).Length))); // both are hashed
         ulong before = row == 0 ? 0 : FingerprintOf(row);
         int leaf = row == 0 ? LeafOf(key) : RowStore.BucketOf(_rows[row].Hash);
         if (_value.Length == 0)

@@ -41,20 +41,24 @@ internal sealed class PageRequest(PagePosition from)
     private List<Dot> _held = [];
     private byte[] _until = [];
 
+    /// <summary>The work that the named entries, or the siblings of the answer so far, can cause at the replica that asks.</summary>
+    private long _work;
+
     public bool IsFull => _until.Length > 0 || _leaves.Count == MaxLeaves;
 
     /// <summary>Adds a leaf, or as much of it as fits.</summary>
-    public void AddLeaf(ConvergentState state, int leaf, int pageBytes)
+    public void AddLeaf(ConvergentState state, int leaf, GossipLimits limits)
     {
         _leaves.Add(leaf);
         for (var entries = EntriesOf(state, _leaves.Count - 1); entries.MoveNext(); )
         {
-            if (_held.Count * Dot.Bytes >= pageBytes / RequestsPerPage)
+            if (_held.Count * Dot.Bytes >= limits.PageBytes / RequestsPerPage || _work >= limits.PageWork)
             {
                 _until = entries.Key.ToArray();
                 return;
             }
             _held.AddRange(Sibling.DotsOf(entries.Siblings));
+            _work += ConvergentState.WorkOfChange(entries.Siblings);
         }
     }
 
@@ -85,12 +89,12 @@ internal sealed class PageRequest(PagePosition from)
     }
 
     /// <summary>Writes the answer from the state of the replica that was asked.</summary>
-    public void Answer(ConvergentState state, int pageBytes, ByteWriter into)
+    public void Answer(ConvergentState state, GossipLimits limits, ByteWriter into)
     {
         var unmatched = new HashSet<Dot>(_held);
         int start = into.Length;
         into.Int32(0);
-        var (leavesDone, next) = WriteChanges(state, unmatched, into, into.Length + pageBytes);
+        var (leavesDone, next) = WriteChanges(state, unmatched, into, limits);
         into.PatchInt32(start, into.Length - start - sizeof(int));
         into.Int32(leavesDone);
         next.Write(into);
@@ -141,16 +145,23 @@ internal sealed class PageRequest(PagePosition from)
             state.Drop(key, removed);
     }
 
-    /// <summary>Writes at least one sibling if any is missing, and none that would pass <paramref name="end"/> after that.</summary>
-    private (int LeavesDone, PagePosition Next) WriteChanges(ConvergentState state, HashSet<Dot> unmatched, ByteWriter into, int end)
+    /// <summary>Writes at least one sibling if any is missing, and none that would exceed the limits after that.</summary>
+    private (int LeavesDone, PagePosition Next) WriteChanges(
+        ConvergentState state,
+        HashSet<Dot> unmatched,
+        ByteWriter into,
+        GossipLimits limits
+    )
     {
         int start = into.Length;
+        int end = start + limits.PageBytes;
         for (int i = 0; i < _leaves.Count; i++)
         for (var entries = EntriesOf(state, i); entries.MoveNext(); )
         {
             var key = entries.Key;
             if (i == _leaves.Count - 1 && _until.Length > 0 && key.SequenceCompareTo(_until) >= 0)
                 break;
+            state.Meter.Spend(Work.Change);
             int before = into.Length;
             Dot? last = null;
             for (var r = new ByteReader(entries.Siblings); !r.AtEnd; )
@@ -158,7 +169,8 @@ internal sealed class PageRequest(PagePosition from)
                 var sibling = Sibling.Read(ref r);
                 if (unmatched.Remove(sibling.Dot) || from.HasPassed(key, sibling.Dot))
                     continue;
-                if (into.Length > start && into.Length + key.Length + sibling.Value.Length > end)
+                _work += ConvergentState.WorkOfChange(entries.Siblings);
+                if (into.Length > start && (into.Length + key.Length + sibling.Value.Length > end || _work > limits.PageWork))
                 {
                     if (before == start)
                         return (i, new PagePosition(key.ToArray(), last));

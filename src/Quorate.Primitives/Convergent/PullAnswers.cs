@@ -56,7 +56,7 @@ internal static class PullAnswers
         if (PageRequest.Read(ref r) is not { } request)
             return null;
         var w = Begin(GossipMessage.Page, id, core.State.Replica);
-        request.Answer(core.State, core.Limits.PageBytes, w);
+        request.Answer(core.State, core.Limits, w);
         return w;
     }
 

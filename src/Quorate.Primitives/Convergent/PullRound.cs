@@ -159,7 +159,7 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
                 continue;
             }
             _askedLeaves.Add(next);
-            (_page ??= new PageRequest(_from)).AddLeaf(State, next.Leaf, Core.Limits.PageBytes);
+            (_page ??= new PageRequest(_from)).AddLeaf(State, next.Leaf, Core.Limits);
         }
         if (_page is null)
             return null;

@@ -26,6 +26,8 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     /// <summary>Gets the meter on which the replicas count their work.</summary>
     public TurnMeter Meter { get; } = new();
 
+    private GossipInbox Inbox => field ??= new(Meter, limits, Receive);
+
     public Instant Now { get; private set; }
 
     /// <summary>Gets the size of the messages that this member has received since it started.</summary>
@@ -38,7 +40,7 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     {
         get
         {
-            long wake = Instant.Never;
+            long wake = Inbox.IsEmpty ? Instant.Never : 0;
             foreach (var group in _all)
                 wake = Math.Min(wake, group.Core?.NextWake ?? Instant.Never);
             foreach (var queue in _queues)
@@ -54,7 +56,7 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     {
         get
         {
-            long bytes = 0;
+            long bytes = Inbox.Bytes;
             long unused = 0;
             foreach (var group in _all)
                 if (group.Core is { } core)
@@ -143,21 +145,30 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     public bool OnFrame(ReplicaId from, ReadOnlySpan<byte> body)
     {
         ReceivedBytes += body.Length;
-        var r = new ByteReader(body);
-        string name = r.Text();
-        uint epoch = r.UInt32();
-        if (r.Failed || name.Length > GroupRow.MaxNameBytes)
+        return TryRead(body, out _, out _, out var message) && Inbox.Add(from.Value, body, message is [(byte)GossipMessage.Changes, ..]);
+    }
+
+    private static bool TryRead(ReadOnlySpan<byte> frame, out string name, out uint epoch, out ReadOnlySpan<byte> message)
+    {
+        var r = new ByteReader(frame);
+        (name, epoch) = (r.Text(), r.UInt32());
+        message = r.Bytes(r.Remaining);
+        return r.Ok && name.Length <= GroupRow.MaxNameBytes;
+    }
+
+    private bool Receive(byte from, ReadOnlySpan<byte> frame)
+    {
+        if (!TryRead(frame, out string name, out uint epoch, out var message))
             return false;
-        var message = r.Bytes(r.Remaining);
         if (_groups.GetValueOrDefault(name) is not { Core: { } core } group || group.Epoch != epoch)
         {
             if (PullAnswers.Absent(message) is { } absent)
-                Enqueue(from.Value, name, epoch, absent);
+                Enqueue(from, name, epoch, absent);
             return true;
         }
         try
         {
-            return core.Receive(from.Value, message);
+            return core.Receive(from, message);
         }
         catch (Exception failure) when (GossipGroup.Contains(failure))
         {
@@ -172,6 +183,7 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         if (host.TakeChangedGroups() is { } groups)
             Review(groups);
         ReviewPeers();
+        Inbox.Poll();
         foreach (var group in _all)
             Poll(group, now);
         foreach (var queue in _queues)

@@ -23,13 +23,10 @@ internal sealed class GossipSendQueue(IGossipHost host, byte peer, GossipLimits 
         : _waitingSince == Instant.Never ? 0
         : _waitingSince + StarvedMicros;
 
-    /// <summary>
-    /// Adds a message, or drops it if the queue is full or no frame could carry it. Changes are dropped first, because the requests and
-    /// answers that repair their loss must get through.
-    /// </summary>
+    /// <summary>Adds a message, or drops it if the queue is full or no frame could carry it.</summary>
     public void Add(string group, uint epoch, byte[] message)
     {
-        long limit = (GossipMessage)message[0] == GossipMessage.Changes ? limits.QueueBytes : 2L * limits.QueueBytes;
+        long limit = limits.QueueLimit((GossipMessage)message[0] == GossipMessage.Changes);
         if (Bytes >= limit || message.Length + FrameOverhead > Limits.UsualFrameBytes)
             return;
         _waiting.Enqueue((group, epoch, message));
