@@ -908,6 +908,7 @@ enum Mutant
     WatchersIgnoreMeter,
     ExpiriesIgnoreMeter,
     PartialEntryVisible,
+    PartialSlotVisible,
     PreparedOverLargeEnd,
     ReplyPassesLateEvents,
     WatchPassesLateEvents,

@@ -32,6 +32,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
                 ReconnectCases.All,
                 ConcurrentReadCases.All,
                 StoredDataCases.All,
+                ProtocolCases.All,
                 LimitCases.All,
             ]
     )

@@ -18,11 +18,13 @@ public sealed class ByzantineMemberTests
         Here = 3,
         Faulty = 4;
     private static readonly byte[] s_anonymous = Identities.OfAddress("127.0.0.1");
+    private static readonly PublicKey s_key = PublicKey.Of([.. Enumerable.Repeat((byte)7, PublicKey.Bytes)]);
     private readonly SessionHost _sessions;
     private readonly CertifiedState _state;
     private readonly long[] _numbers = new long[8];
     private long _now = 1_000_000;
     private byte[]? _answer;
+    private Action? _betweenTurns;
 
     public ByzantineMemberTests()
     {
@@ -35,7 +37,7 @@ public sealed class ByzantineMemberTests
             new ReplicaId(Here),
             DirectoryOf(Here),
             1,
-            new SessionOptions(),
+            new SessionOptions { Meter = new TurnMeter(budget: 4) }, // every step ends a turn
             new DataTree(),
             new PeerFrames(node.Mesh),
             node,
@@ -58,10 +60,11 @@ public sealed class ByzantineMemberTests
     private static ulong DirectoryOf(byte member) => 100UL + member;
 
     /// <summary>Applies one slot with one envelope that the specified member has signed.</summary>
-    private void Order(byte by, byte[] command)
+    private void Order(byte by, params byte[][] commands)
     {
         var body = new ByteWriter();
-        body.Sized(command);
+        foreach (byte[] command in commands)
+            body.Sized(command);
         Order(new Envelope(EnvelopeKind.Request, DirectoryOf(by), Digest.Of(body.Written), body.Written.ToArray()));
     }
 
@@ -69,7 +72,7 @@ public sealed class ByzantineMemberTests
     {
         var batch = new Batch(_now++, [envelope]);
         var entry = new Decision(batch, new CommitCertificate(default, _sessions.AppliedIndex + 1, batch.Digest, [])).ToEntry();
-        _state.Apply(
+        var steps = _state.Apply(
             new EntryView
             {
                 Index = _sessions.AppliedIndex + 1,
@@ -78,6 +81,9 @@ public sealed class ByzantineMemberTests
                 Payload = entry.Payload.Span,
             }
         );
+        var work = new CertifiedWork(_sessions);
+        for (work.Start(steps); work.IsRunning; work.Continue())
+            _betweenTurns?.Invoke();
     }
 
     private static byte[] Settings(byte member)
@@ -125,7 +131,46 @@ public sealed class ByzantineMemberTests
         return w.Written.ToArray();
     }
 
+    private static Envelope Sign(long sequence, byte[] operation)
+    {
+        byte[] body = new ClientOperation(sequence, operation, s_key).Encode();
+        return new Envelope(EnvelopeKind.Direct, s_key.Number, Digest.Of(body), body);
+    }
+
     private int Nodes => (int)((DataTree)_sessions.Machine).NodeCount;
+
+    /// <summary>The applied index already counts the slot, so a sync that was answered meanwhile would show too little.</summary>
+    [Fact]
+    public void A_slot_of_several_turns_is_hidden_until_its_last_command()
+    {
+        long session = Open(Correct, 7);
+        int before = Nodes;
+        HashSet<(int Created, bool IsHidden)> seen = [];
+        _betweenTurns = () => seen.Add((Nodes - before, _sessions.IsApplying));
+
+        Order(Correct, [.. "abc".Select(name => Numbered(Correct, CommandKind.Write, session, 7, Create("/" + name)))]);
+
+        Assert.Equal([(1, true), (2, true), (3, true)], seen);
+        Assert.False(_sessions.IsApplying);
+    }
+
+    [Fact]
+    public void A_direct_client_gets_the_whole_result_of_a_transaction_of_several_turns()
+    {
+        var multi = new ByteWriter();
+        int count = TreeRequests.Multi(multi);
+        foreach (string path in (string[])["/first", "/second", "/third"])
+            multi.Bytes(Create(path).AsSpan(4 + s_anonymous.Length));
+        TreeRequests.MultiEnd(multi, count, 3);
+        Order(Sign(1, DirectOperation.Open(30_000, _sessions.AppliedIndex)));
+        int turns = 0;
+        (_answer, _betweenTurns) = (null, () => turns += _answer is null && _sessions.IsApplying ? 1 : 0);
+
+        Order(Sign(2, DirectOperation.Of(DirectKind.Write, multi.Written)));
+
+        Assert.InRange(turns, 3, 4);
+        Assert.Matches("(?s)/first.*/second.*/third", System.Text.Encoding.Latin1.GetString(_answer!));
+    }
 
     [Fact]
     public void A_member_cannot_act_for_the_clients_of_another()
@@ -183,7 +228,6 @@ public sealed class ByzantineMemberTests
     [Trait("Tier", "Slow")]
     public void Malformed_operations_of_a_direct_client_crash_no_replica()
     {
-        var key = PublicKey.Of([.. Enumerable.Repeat((byte)7, PublicKey.Bytes)]);
         var random = new Prng(5);
         int before = Nodes,
             opened = 0;
@@ -199,9 +243,8 @@ public sealed class ByzantineMemberTests
             };
             if (random.Chance(0.5))
                 operation = Corrupt(ref random, operation, from: 0);
-            byte[] body = new ClientOperation(i, operation, key).Encode();
-            Order(new Envelope(EnvelopeKind.Direct, key.Number, Digest.Of(body), body));
-            if (_state.Clients.Find(key.Number) is { Session: not 0 })
+            Order(Sign(i, operation));
+            if (_state.Clients.Find(s_key.Number) is { Session: not 0 })
                 opened++;
         }
         Assert.True(opened > operations / 6 && Nodes > before + 100, $"{opened} operations of an open session, {Nodes} nodes");
@@ -221,13 +264,6 @@ public sealed class ByzantineMemberTests
         TreeRequests.SetData(large, "/large"u8, new byte[100_000], false, -1);
         Order(Correct, Numbered(Correct, CommandKind.Write, session, 7, Create("/large")));
         Order(Correct, Numbered(Correct, CommandKind.Write, session, 7, large.Written));
-        var key = PublicKey.Of([.. Enumerable.Repeat((byte)7, PublicKey.Bytes)]);
-        Envelope Sign(long sequence, byte[] operation)
-        {
-            byte[] body = new ClientOperation(sequence, operation, key).Encode();
-            return new Envelope(EnvelopeKind.Direct, key.Number, Digest.Of(body), body);
-        }
-
         Order(Sign(1, DirectOperation.Open(30_000, _sessions.AppliedIndex)));
         var question = Sign(2, DirectOperation.Of(DirectKind.Read, "/large"u8));
         Order(question);
@@ -239,7 +275,10 @@ public sealed class ByzantineMemberTests
         Order(question);
         Order(Sign(2, DirectOperation.Of(DirectKind.Write, Create("/twice").AsSpan(4 + s_anonymous.Length))));
         Assert.Null(_answer);
-        Assert.Equal(before[9..], _state.Clients.Again(_state.Clients.Find(key.Number)!, ClientOperation.Read(question.Body)!.Value)[9..]);
+        Assert.Equal(
+            before[9..],
+            _state.Clients.Again(_state.Clients.Find(s_key.Number)!, ClientOperation.Read(question.Body)!.Value)[9..]
+        );
         Assert.Equal(state, _state.Part(1));
     }
 

@@ -43,7 +43,7 @@ public class DirectSessionsTests
     private DirectAnswer? Order(Envelope envelope)
     {
         AddSlots(1);
-        return _direct.Apply(envelope, 1_000, out _) is { } result ? DirectAnswer.Read(result) : null;
+        return _direct.Begin(envelope, 1_000) is { } call ? DirectAnswer.Read(_direct.Complete(call)) : null;
     }
 
     /// <summary>Learns the log's position and opens a session. Returns the signed requests, so that a test can replay them.</summary>

@@ -53,6 +53,7 @@ public class MutantTests
         [Mutant.ReportEchoedByPart] = () => new KeepAliveReportTests().A_lost_part_of_a_report_is_repeated(),
         [Mutant.ClaimKeptAcrossLeaders] = () =>
             new ClaimTests().The_first_acknowledgment_to_a_new_leader_does_not_claim_the_report_to_the_old_one(),
+        [Mutant.PartialSlotVisible] = () => new ByzantineMemberTests().A_slot_of_several_turns_is_hidden_until_its_last_command(),
         [Mutant.PbftSpeaksForOthers] = () => new ByzantineMemberTests().A_member_cannot_act_for_the_clients_of_another(),
         [Mutant.PbftSilentInTurn] = () =>
             new OrderedSessionTests().Members_delay_their_votes_by_the_time_for_which_requests_may_be_withheld(),

@@ -396,7 +396,7 @@ public class WatchHistoryTests
         Assert.True(watch.Cursor.Through < changed);
 
         if (areCertified)
-            _ = new StateTree(cluster[1].Machine); // as the host of PBFT does
+            _ = new StateTree(cluster[1].Machine, new TurnMeter()); // as the host of PBFT does
         else
             cluster[1].History.SavesDiskSpace = true;
         cluster.Network.Run(600);

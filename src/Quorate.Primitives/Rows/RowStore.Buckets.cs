@@ -1,3 +1,5 @@
+using Quorate.Primitives.Tree;
+
 namespace Quorate.Primitives;
 
 /// <summary>
@@ -39,16 +41,9 @@ internal sealed partial class RowStore
 
     private void NotifyBucketWatcher()
     {
-        int last = -1;
-        for (var cursor = _rows.SeekBucket(0); _rows.AtBucket(cursor) is not 0 and var row; cursor = _rows.NextInBuckets(cursor))
-        {
-            int bucket = BucketOf(_rows[row].Hash);
-            if (bucket != last)
-            {
-                last = bucket;
-                _bucketWatcher!.Changing(last);
-            }
-        }
+        for (int bucket = 0; bucket < TreeBuckets.Count && _rows.Count > 0; bucket++)
+            if (IsIn(bucket, _rows.SeekBucket(bucket)))
+                _bucketWatcher!.Changing(bucket);
     }
 
     internal static int BucketOf(ulong hash) => (int)(hash >> BucketShift);

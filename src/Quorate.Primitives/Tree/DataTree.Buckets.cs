@@ -7,7 +7,7 @@ namespace Quorate.Primitives.Tree;
 internal sealed partial class DataTree : IBucketedMachine
 {
     private const int BucketRowBytes = 72;
-    private readonly List<ReadOnlyMemory<byte>> _restored = []; // encoded rows, which are sorted when the restore ends
+    private readonly SortedDictionary<int, List<ReadOnlyMemory<byte>>> _restored = []; // encoded rows by depth
     private readonly Comparison<int> _byPath;
     private TreeBuckets? _buckets;
     private readonly ByteWriter _pathOfX = new();
@@ -91,28 +91,27 @@ internal sealed partial class DataTree : IBucketedMachine
         var r = new ByteReader(kept);
         while (!r.AtEnd && r.Ok)
         {
-            int length = r.Sized().Length;
-            if (r.Ok)
-                _restored.Add(kept.AsMemory(r.Position - length, length));
+            var row = r.Sized();
+            var path = new ByteReader(row).Sized();
+            int depth = TreePaths.IsRoot(path) ? 0 : path.Count((byte)'/');
+            if (!_restored.TryGetValue(depth, out var level))
+                _restored.Add(depth, level = []);
+            level.Add(kept.AsMemory(r.Position - row.Length, row.Length));
         }
         _restoreBad |= r.Failed;
     }
 
-    /// <summary>Inserts the restored rows in path order, which puts parents before their children.</summary>
-    private bool EndBuckets()
+    /// <summary>Inserts the restored rows, parents before their children, and yields after each.</summary>
+    private IEnumerable<bool> FinishBuckets()
     {
-        _restored.Sort(static (x, y) => PathOf(x).SequenceCompareTo(PathOf(y)));
-        bool whole = !_restoreBad;
-        foreach (var row in _restored)
-            whole = whole && InsertRestored(row.Span);
+        foreach (var row in _restored.Values.SelectMany(static level => level))
+        {
+            Meter.Spend(Work.Change + row.Length);
+            if (_restoreBad = _restoreBad || !InsertRestored(row.Span))
+                break;
+            yield return true;
+        }
         _restored.Clear();
-        return whole && _nodes > 0;
-    }
-
-    private static ReadOnlySpan<byte> PathOf(ReadOnlyMemory<byte> row)
-    {
-        var r = new ByteReader(row.Span);
-        return r.Sized();
     }
 
     private bool InsertRestored(ReadOnlySpan<byte> row)

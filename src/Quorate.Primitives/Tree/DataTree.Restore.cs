@@ -60,13 +60,13 @@ internal sealed partial class DataTree
         return _restoreBad ? -1 : slice.Length - r.Remaining;
     }
 
-    public bool ContinueRestore() => _restored.Count == 0 && (_finishing ??= FinishRows().GetEnumerator()).MoveNext();
+    public bool ContinueRestore() => (_finishing ??= (_restored.Count > 0 ? FinishBuckets() : FinishRows()).GetEnumerator()).MoveNext();
 
     public bool EndRestore()
     {
         while (ContinueRestore()) { }
         _finishing = null;
-        if (_restored.Count > 0 ? !EndBuckets() : _restoreBad)
+        if (_restoreBad)
             return false;
         FindComputedNodes();
         IsRestoring = false;

@@ -103,7 +103,11 @@ internal sealed partial class CertifiedHost
     {
         bytes = read.Query.Length;
         long applied = _sessions.AppliedIndex;
-        if (_core.ReadsIn(_state.Membership, applied) is not { } configuration || _state.Clients.Read(read.Query.Span) is not { } result)
+        if (
+            IsBusy
+            || _core.ReadsIn(_state.Membership, applied) is not { } configuration
+            || _state.Clients.Read(read.Query.Span) is not { } result
+        )
             return new Reply(read.Number, default, null, read.Client, _state.Membership.ElectorateAt(applied)?.Number ?? 0);
 #if MUTANTS
         if (Mutants.IsByzantine)

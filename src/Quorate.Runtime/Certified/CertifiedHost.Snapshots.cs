@@ -23,12 +23,14 @@ internal sealed partial class CertifiedHost
     private bool _finished;
     private int _partsInFlight;
     private long _servesUntil;
+    private TurnMeter.Claim _claim;
 
     /// <summary>A snapshot file and the offsets of its parts.</summary>
     private readonly record struct Stored(SnapshotIdentity Identity, Digest[] Parts, List<(long At, int Length)> Extents, BodyHandle Body);
 
-    private protected override bool SnapshotWantsTurn =>
-        _writer is { } w && !_state.IsWritten && w.Unwritten < Limits.SnapshotUnwrittenBytes;
+    private protected override bool SnapshotWantsTurn => MayWritePart || _incoming is { Writer: not null };
+
+    private bool MayWritePart => _writer is { } w && !_state.IsWritten && w.Unwritten < Limits.SnapshotUnwrittenBytes;
 
     public override bool SnapshotUnderWay => _writer is not null || _incoming is not null;
 
@@ -42,8 +44,8 @@ internal sealed partial class CertifiedHost
 
     private void BeginSnapshot()
     {
-        if (_finished || _incoming is { IsWritten: true })
-            return; // a snapshot is being stored; wait for the next position
+        if (_finished || _incoming is { IsWritten: true } || _stored.Identity.Index >= _state.Snapshot.Index)
+            return; // a snapshot is being stored, or this one was fetched; wait for the next position
         GiveUpWriting();
         _writing = new Stored(_state.Snapshot, _state.SnapshotParts, [], default);
         _writingBehind = LastTicket;
@@ -62,14 +64,12 @@ internal sealed partial class CertifiedHost
 
     private protected override void PollSnapshot()
     {
+        WriteIncomingParts();
         if (_writer is null || _finished)
             return;
-        for (int bytes = 0; bytes < LogCompactor.SliceBytes && SnapshotWantsTurn; )
-        {
-            var part = _state.NextPart();
-            Append(_writer, part, _writing.Extents);
-            bytes += part.Length;
-        }
+        for (long end = _writer.Position + LogCompactor.SliceBytes; _writer.Position < end && MayWritePart && MayStep(); )
+            if (_state.WriteSome() is { IsEmpty: false } part)
+                Append(_writer, part, _writing.Extents);
         if (_core.Certified.Index > _writing.Identity.Index)
             GiveUpWriting(); // a newer snapshot is certified
         else if (_state.IsWritten && _core.Certified == _writing.Identity && _writingBehind <= Durable && !IsServingStored)
@@ -79,8 +79,11 @@ internal sealed partial class CertifiedHost
         }
     }
 
-    private static void Append(SnapshotWriter writer, ReadOnlySpan<byte> part, List<(long At, int Length)> places)
+    private bool MayStep() => _sessions.Meter.MayStep(TurnActivity.Upkeep, ref _claim);
+
+    private void Append(SnapshotWriter writer, ReadOnlySpan<byte> part, List<(long At, int Length)> places)
     {
+        _sessions.Meter.Spend(part.Length);
         writer.Append(part);
         places.Add((writer.Position - part.Length, part.Length));
     }
@@ -123,29 +126,20 @@ internal sealed partial class CertifiedHost
 
     // ---- Restoring
 
-    private protected override bool InstallsInSlices => false;
-
-    private protected override ConfigurationAt Restore(in BodyHandle body)
+    private protected override IRestorable BeginRestore()
     {
         GiveUpWriting();
+        _work.Abandon();
         _sealed.Clear();
-        _sessions.Machine.BeginRestore();
-        var reader = _store.Snapshots.OpenForRestore(body);
-        var places = new List<(long At, int Length)>();
-        while (reader.ReadSlice(out var part))
-        {
-            _state.Restore(places.Count, part);
-            places.Add((reader.Position - part.Length, part.Length));
-        }
-        var configuration = places.Count == CertifiedState.PartCount ? _state.EndRestore(body.Snapshot) : null;
-        if (configuration is null)
-            throw new InvariantException(
-                "SnapshotRestores",
-                $"the snapshot at slot {body.Snapshot.Index} does not reproduce the certified state"
-            );
-        _stored = new Stored(body.Snapshot, _state.SnapshotParts, places, body);
-        _notifications.Enqueue(new SnapshotParts(body.Snapshot.Index, _state.SnapshotParts));
-        return configuration;
+        return _state;
+    }
+
+    private protected override void OnRestored(SnapshotRestore restore)
+    {
+        var identity = restore.Body.Snapshot;
+        _state.OnRestored(identity);
+        _stored = new Stored(identity, _state.SnapshotParts, restore.Extents, restore.Body);
+        _notifications.Enqueue(new SnapshotParts(identity.Index, _state.SnapshotParts));
     }
 
     // ---- Serving parts

@@ -1,4 +1,5 @@
 using Quorate.Protocols.Pbft;
+using Quorate.Storage;
 
 namespace Quorate.Runtime.Certified;
 
@@ -17,11 +18,28 @@ internal sealed partial class CertifiedHost
     {
         public List<(long At, int Length)> Extents { get; } = [];
         public bool IsWritten { get; set; }
+
+        /// <summary>Gets or sets the file, until all parts are appended to it.</summary>
+        public SnapshotWriter? Writer { get; set; }
         public Action<BodyHandle>? WhenStored { get; set; }
     }
 
     /// <summary>Finds the parts of a snapshot that match the local state and need not be fetched.</summary>
-    private void LookUp(StateList list)
+    private IEnumerable<Pause> LookUp(StateList list)
+    {
+        foreach (var pause in _state.HashChanges())
+            yield return pause;
+        var own = _state.Digests();
+        byte[]?[] matching = new byte[own.Length][];
+        for (int i = 0; i < Math.Min(own.Length, list.Parts.Length) && _stored.Identity.Index < list.Slot; i++)
+        {
+            matching[i] = own[i] == list.Parts[i] ? _state.Part(i).ToArray() : null;
+            yield return Pause.BetweenSlots;
+        }
+        ReportHeld(list, matching);
+    }
+
+    private void ReportHeld(StateList list, byte[]?[] matching)
     {
         var identity = new SnapshotIdentity(list.Slot, 1, StateList.RootOf(list.Parts).A);
         if (_stored.Identity == identity)
@@ -38,10 +56,8 @@ internal sealed partial class CertifiedHost
             return; // the core gives it up, and asks for a newer one
         if (_incoming?.Identity != identity)
             _incoming = new Incoming(identity, list.Parts, new byte[]?[list.Parts.Length]);
-        var own = _state.Digests();
-        for (int i = 0; i < own.Length; i++)
-            if (own[i] == list.Parts[i])
-                _incoming.Parts[i] ??= _state.Part(i).ToArray();
+        for (int i = 0; i < matching.Length; i++)
+            _incoming.Parts[i] ??= matching[i];
         int[] held = [.. Enumerable.Range(0, list.Parts.Length).Where(i => _incoming.Parts[i] is not null)];
         if (held.Length == list.Parts.Length)
             WriteIncoming(_incoming, body => NotifyAllHeld(list, body));
@@ -114,11 +130,20 @@ internal sealed partial class CertifiedHost
         GiveUpWriting();
         file.IsWritten = true;
         file.WhenStored = whenStored;
-        var writer = _store.Snapshots.BeginWrite(Partition, file.Identity);
-        writer.IsFetched = true;
-        foreach (byte[]? part in file.Parts)
-            Append(writer, part, file.Extents);
-        writer.Finish(file.Parts.Length);
+        file.Writer = _store.Snapshots.BeginWrite(Partition, file.Identity);
+        file.Writer.IsFetched = true;
+    }
+
+    private void WriteIncomingParts()
+    {
+        while (_incoming is { Writer: { } writer } file && MayStep())
+        {
+            Append(writer, file.Parts[file.Extents.Count], file.Extents);
+            if (file.Extents.Count < file.Parts.Length)
+                continue;
+            writer.Finish(file.Parts.Length);
+            file.Writer = null;
+        }
     }
 
     /// <summary>Drops the received parts and notifies the core, which would otherwise keep requesting only the last one.</summary>

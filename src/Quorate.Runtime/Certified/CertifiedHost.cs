@@ -5,6 +5,7 @@ using Quorate.Runtime.Replica;
 using Quorate.Runtime.Sessions;
 using Quorate.Runtime.Signatures;
 using Quorate.Storage;
+using Voters = Quorate.Protocols.Pbft.Membership;
 
 namespace Quorate.Runtime.Certified;
 
@@ -17,12 +18,14 @@ internal sealed partial class CertifiedHost : ReplicaHost, IEntryTarget
 {
     private readonly PbftCore _core;
     private readonly CertifiedState _state;
+    private readonly CertifiedWork _work;
     private readonly ISignatures _signatures;
     private readonly Digest _domain;
     private readonly Sender _self;
     private readonly SessionHost _sessions;
     private readonly KeyedGroup _group;
     private readonly Queue<ProtocolMessage> _messagesToSelf = new(); // already signed, or needing no signature
+    private readonly Queue<Action> _awaitingState = new(); // work that reads the state, and so waits while that is busy
     private readonly int[] _unverified = new int[256]; // by member: messages awaiting verification
     private readonly int[] _undecided = new int[256]; // by member: the decisions in those messages
     private readonly (long Since, long Bytes)[] _forwarded = new (long, long)[256];
@@ -65,11 +68,12 @@ internal sealed partial class CertifiedHost : ReplicaHost, IEntryTarget
             Ordered = OnOrdered,
             Answered = Answer,
         };
+        _work = new CertifiedWork(sessions);
         ApplyTo(this);
     }
 
     public override long NextWake =>
-        _messagesToSelf.Count + _notifications.Count > 0 || (_commands.Length > 0 && _sealed.Count < MaxSealed) ? 0
+        _messagesToSelf.Count + _notifications.Count + _awaitingState.Count > 0 || (_commands.Length > 0 && _sealed.Count < MaxSealed) ? 0
         : _commands.Length > 0 ? Math.Min(base.NextWake, _sealed.Peek() + LostMicros)
         : base.NextWake;
 
@@ -318,7 +322,7 @@ internal sealed partial class CertifiedHost : ReplicaHost, IEntryTarget
         while (_messagesToSelf.TryDequeue(out var own))
         {
             if (own is StateList list)
-                LookUp(list);
+                _awaitingState.Enqueue(() => _work.Start(LookUp(list)));
             else
                 Receive(_self, own);
         }
@@ -340,13 +344,15 @@ internal sealed partial class CertifiedHost : ReplicaHost, IEntryTarget
                         sent |= Dispatch(to, signing.Signed!);
                     break;
                 case VerifyRequestsWork asked:
-                    OnAsked(asked);
+                    _awaitingState.Enqueue(() => OnAsked(asked));
                     break;
                 case EnvelopeWork own:
                     Propose([new Proposal(0, ProposalKind.Command, own.Envelope)]);
                     break;
             }
         }
+        for (; !IsBusy && _awaitingState.TryDequeue(out var waiting); any = true)
+            waiting();
         if (sent)
             FlushPeers();
         return any;
@@ -362,17 +368,27 @@ internal sealed partial class CertifiedHost : ReplicaHost, IEntryTarget
 
     // ---- Apply
 
-    void IEntryTarget.Apply(in EntryView entry)
+    public override void Observe(IApplyObserver observer) => base.Observe(_work.Observer = observer);
+
+    bool IEntryTarget.IsBusy => _work.IsRunning;
+
+    void IEntryTarget.Continue() => _work.Continue();
+
+    void IEntryTarget.Apply(in EntryView entry) => _work.Start(ApplySlot(_state.Membership, _state.Apply(entry)));
+
+    private IEnumerable<Pause> ApplySlot(Voters before, IEnumerable<Pause> commands)
     {
-        var before = _state.Membership;
-        _state.Apply(entry);
+        foreach (var pause in commands)
+            yield return pause;
         if (_state.Membership != before)
         {
             RegisterKeys(_state.Membership.Latest.Configuration);
             Receive(Sender.Host, new MembershipChanged(_state.Membership));
         }
-        if (entry.Index % _core.Options.CheckpointEvery != 0)
-            return;
+        if (_sessions.AppliedIndex % _core.Options.CheckpointEvery != 0)
+            yield break;
+        foreach (var pause in _state.HashChanges())
+            yield return pause;
         if (_state.Reach(out var reached))
             BeginSnapshot();
         Receive(Sender.Host, new CheckpointReached(reached, _state.Membership));

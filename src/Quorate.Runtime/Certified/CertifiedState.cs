@@ -1,5 +1,6 @@
 using Quorate.Protocols.Pbft;
 using Quorate.Runtime.History;
+using Quorate.Runtime.Replica;
 using Quorate.Runtime.Sessions;
 using Voters = Quorate.Protocols.Pbft.Membership;
 
@@ -10,14 +11,15 @@ namespace Quorate.Runtime.Certified;
 /// and membership approvals. At checkpoints, it computes the digests that a quorum certifies. Certificates and signatures differ between
 /// members and never enter the state.
 /// </summary>
-internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, ReplicaHistory history)
+internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, ReplicaHistory history) : IRestorable
 {
     /// <summary>The parts that precede those of the state machine: membership, sessions and direct clients.</summary>
     private const int OwnParts = 3;
     public const int PartCount = OwnParts + StateTree.Parts;
 
     private readonly StateTree _tree = new(
-        sessions.Machine as IBucketedMachine ?? throw new InvariantException("StateCanBeCertified", "the machine has no buckets")
+        sessions.Machine as IBucketedMachine ?? throw new InvariantException("StateCanBeCertified", "the machine has no buckets"),
+        sessions.Meter
     );
     private readonly ByteWriter _part = new(4096);
     private readonly byte[]?[] _frozenOwn = new byte[OwnParts][];
@@ -48,56 +50,68 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, 
     public void Begin(ClusterConfiguration formed) =>
         _table = new MembershipTable(Voters.Initial(formed), options.CheckpointEvery, options.Window);
 
-    public void Apply(in EntryView entry)
+    /// <summary>Begins a slot, and returns the steps that apply its batch.</summary>
+    public IEnumerable<Pause> Apply(in EntryView entry)
     {
         var decision = Decision.Read(entry.Payload.ToArray());
         Invariant.That(decision?.Slot == entry.Index, "DecisionReadable", $"the entry at {entry.Index} is no decision of this slot");
         sessions.BeginBatch(entry.Index, entry.Term);
         history.Add(entry.Term, EntryKind.Command, decision!.Batch.Digest.A);
         _bytes += decision.Batch.Bytes.Length;
-        foreach (var envelope in decision.Batch.Envelopes)
+        return Apply(decision.Batch, entry.Index);
+    }
+
+    private IEnumerable<Pause> Apply(Batch batch, long slot)
+    {
+        foreach (var envelope in batch.Envelopes)
         {
             if (envelope.Kind == EnvelopeKind.Request)
             {
-                ApplyRequests(envelope, decision.Batch.StampMillis);
+                for (int position = 0; TryApplyCommand(envelope, batch.StampMillis, ref position); )
+                    yield return Pause.WithinSlot;
                 Ordered(envelope.Origin);
             }
-            else if (envelope.Kind == EnvelopeKind.Direct)
+            else if (envelope.Kind == EnvelopeKind.Direct && Clients.Begin(envelope, batch.StampMillis) is { } call)
             {
-                if (Clients.Apply(envelope, decision.Batch.StampMillis, out long sequence) is { } result)
-                    Answered(envelope.Origin, sequence, result);
+                yield return Pause.WithinSlot;
+                Answered(envelope.Origin, call.Asked.Sequence, Clients.Complete(call));
             }
             else if (envelope.Kind == EnvelopeKind.Approval && Approval.Read(envelope.Body.Span) is { } approval)
-                Approved(envelope.Origin, approval, _table.Apply(entry.Index, envelope.Origin, approval));
+                Approved(envelope.Origin, approval, _table.Apply(slot, envelope.Origin, approval));
         }
-        if (Membership.Latest is { Number: > 0 } latest && latest.Above == entry.Index)
+        if (Membership.Latest is { Number: > 0 } latest && latest.Above == slot)
             sessions.ApplyConfiguration(latest.Configuration);
     }
 
     /// <summary>
-    /// Applies a member's commands at the batch's time (pbft.md §17 H4, H10). A member may act only for itself, and commands that a correct
-    /// member would not send are ignored.
+    /// Applies a member's next command at the batch's time (pbft.md §17 H4, H10). A member may act only for itself, and a command that a
+    /// correct member would not send ends the envelope.
     /// </summary>
-    private void ApplyRequests(Envelope envelope, long stamp)
+    private bool TryApplyCommand(Envelope envelope, long stamp, ref int position)
     {
-        if (Array.Find(sessions.Configuration.Members, m => m.Directory == envelope.Origin) is not { } member)
-            return;
-        var r = new ByteReader(envelope.Body.Span);
-        while (!r.AtEnd && r.Ok)
-        {
-            if (!Command.TryRead(r.Sized(), out var command) || command.Kind < CommandKind.Request)
-                return;
-            Mutants.Swap(Mutant.PbftSpeaksForOthers, ref member, sessions.Configuration.Find(new ReplicaId(command.Member)) ?? member);
-            if (command.Member != member.Id.Value)
-                return;
-            if (
-                command.Kind is CommandKind.Request or CommandKind.Vote or CommandKind.Vouch
-                && command.Position.Directory != member.Directory
-            )
-                return;
-            command.Stamp = stamp;
-            sessions.ApplyOrdered(command);
-        }
+        var r = new ByteReader(envelope.Body.Span[position..]);
+        if (r.AtEnd || SenderOf(envelope.Origin) is not { } member)
+            return false;
+        if (!Command.TryRead(r.Sized(), out var command) || command.Kind < CommandKind.Request)
+            return false;
+        Mutants.Swap(Mutant.PbftSpeaksForOthers, ref member, sessions.Configuration.Find(new ReplicaId(command.Member)) ?? member);
+        if (command.Member != member.Id.Value)
+            return false;
+        if (command.Kind is CommandKind.Request or CommandKind.Vote or CommandKind.Vouch && command.Position.Directory != member.Directory)
+            return false;
+        position += r.Position;
+        command.Stamp = stamp;
+        sessions.Meter.Spend(Work.Request + r.Position);
+        sessions.ApplyOrdered(command);
+        return true;
+    }
+
+    private ConfiguredMember? SenderOf(ulong directory)
+    {
+        foreach (var member in sessions.Configuration.Members)
+            if (member.Directory == directory)
+                return member;
+        return null;
     }
 
     // ---- Checkpoints
@@ -112,9 +126,16 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, 
         var root = StateList.RootOf(parts);
         bool begins = _bytes >= Math.Max(options.SnapshotBytes, ((IBucketedMachine)sessions.Machine).BucketBytes);
         if (begins)
-            BeginSnapshot(parts, root);
+            SetSnapshot(new SnapshotIdentity(sessions.AppliedIndex, sessions.AppliedTerm, root.A), parts);
         state = new StateAt(sessions.AppliedIndex, root, Snapshot.Index, _snapshotRoot, Membership.Digest);
         return begins;
+    }
+
+    /// <summary>Returns the steps after which <see cref="Digests"/> has no bucket left to hash.</summary>
+    public IEnumerable<Pause> HashChanges()
+    {
+        while (_tree.HashSome())
+            yield return Pause.BetweenSlots;
     }
 
     public Digest[] Digests()
@@ -126,10 +147,10 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, 
         return parts;
     }
 
-    private void BeginSnapshot(Digest[] parts, Digest root)
+    private void SetSnapshot(in SnapshotIdentity identity, Digest[] parts)
     {
-        Snapshot = new SnapshotIdentity(sessions.AppliedIndex, sessions.AppliedTerm, root.A);
-        _snapshotRoot = root;
+        Snapshot = identity;
+        _snapshotRoot = StateList.RootOf(parts);
         SnapshotParts = parts;
         _bytes = 0;
     }
@@ -183,66 +204,69 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, 
     /// <summary>Gets whether all parts of the frozen view were written.</summary>
     public bool IsWritten => _frozenPart == PartCount;
 
-    public ReadOnlySpan<byte> NextPart()
+    /// <summary>Works on the next part of the frozen view. Returns the part once it is complete, and nothing before.</summary>
+    public ReadOnlySpan<byte> WriteSome()
     {
-        int part = _frozenPart++;
-        if (part < OwnParts)
-            return _frozenOwn[part];
-        _part.Clear();
-        _tree.WriteNext(_part);
-        return _part.Written;
+        var part = _frozenPart < OwnParts ? _frozenOwn[_frozenPart] : _tree.WriteSome();
+        _frozenPart += part.IsEmpty ? 0 : 1;
+        return part;
     }
 
     // ---- Restoring
 
-    /// <summary>Restores one part. Parts must come in order, followed by <see cref="EndRestore"/>.</summary>
-    public void Restore(int part, ReadOnlySpan<byte> bytes)
+    private byte[] _restoredPosition = [];
+    private int _restoredParts;
+    private Digest[] _restoredDigests = [];
+
+    ulong IRestorable.Digest => StateList.RootOf(_restoredDigests).A;
+
+    void IRestorable.BeginRestore()
     {
-        if (part == 0)
-            _restored = bytes.ToArray();
-        else if (part == 1)
-            _restoredWell = sessions.Table.ReadFrom(bytes);
-        else if (part == 2)
-            _restoredWell &= Clients.Restore(bytes);
-        else
-            _tree.Restore(bytes);
+        _restoredParts = 0;
+        sessions.Machine.BeginRestore();
     }
 
-    private byte[] _restored = [];
-    private bool _restoredWell;
-
-    /// <summary>Finishes restoring. Returns <see langword="null"/> if the state does not match the snapshot's identity.</summary>
-    public ConfigurationAt? EndRestore(in SnapshotIdentity identity)
+    bool IRestorable.RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration)
     {
-        var r = new ByteReader(_restored);
-        long index = r.Int64();
-        ulong term = r.UInt64();
+        bool isValid = _restoredParts switch
+        {
+            0 => RestorePosition(slice, ref configuration),
+            1 => sessions.Table.ReadFrom(slice),
+            2 => Clients.Restore(slice),
+            _ => _tree.RestoreSome(slice, ref taken),
+        };
+        if (_restoredParts < OwnParts)
+            taken = slice.Length;
+        _restoredParts += taken == slice.Length ? 1 : 0;
+        return isValid;
+    }
+
+    bool IRestorable.ContinueRestore() => (sessions.Machine as ISlicedMachine)?.ContinueRestore() == true || _tree.HashSome();
+
+    bool IRestorable.EndRestore()
+    {
+        if (_restoredParts != PartCount || !sessions.Machine.EndRestore())
+            return false;
+        _restoredDigests = Digests();
+        _restoredDigests[0] = Digest.Of(_restoredPosition); // the sessions still have the old position
+        return true;
+    }
+
+    /// <summary>Makes the restored snapshot the latest one.</summary>
+    public void OnRestored(in SnapshotIdentity identity) => SetSnapshot(identity, _restoredDigests);
+
+    private bool RestorePosition(ReadOnlySpan<byte> part, ref ConfigurationAt? configuration)
+    {
+        _restoredPosition = part.ToArray();
+        var r = new ByteReader(part);
+        r.Bytes(sizeof(long) + sizeof(ulong)); // the index and the term, which the digest covers
         long since = r.Int64();
-        var configuration = ClusterConfiguration.Decode(r.Sized());
-        var table = MembershipTable.Read(ref r, options.CheckpointEvery, options.Window);
         if (
-            !_restoredWell
-            || !sessions.Machine.EndRestore()
-            || configuration is null
-            || table is null
-            || index != identity.Index
-            || term != identity.Term
+            ClusterConfiguration.Decode(r.Sized()) is not { } members
+            || MembershipTable.Read(ref r, options.CheckpointEvery, options.Window) is not { } table
         )
-            return null;
-        _table = table;
-        var parts = new Digest[PartCount];
-        parts[0] = Digest.Of(_restored);
-        for (int i = 1; i < OwnParts; i++)
-            parts[i] = Digest.Of(OwnPart(i));
-        _tree.Update().CopyTo(parts.AsSpan(OwnParts));
-        var root = StateList.RootOf(parts);
-        if (root.A != identity.Digest)
-            return null;
-        Snapshot = identity;
-        _snapshotRoot = root;
-        SnapshotParts = parts;
-        _bytes = 0;
-        _restored = [];
-        return new ConfigurationAt(since, configuration);
+            return false;
+        (_table, configuration) = (table, new ConfigurationAt(since, members));
+        return true;
     }
 }

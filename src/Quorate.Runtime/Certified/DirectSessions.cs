@@ -9,6 +9,9 @@ namespace Quorate.Runtime.Certified;
 /// </summary>
 internal sealed record DirectClient(PublicKey Key, long Session, long Sequence, byte[] Result, long EndedIn = 0);
 
+/// <summary>An operation whose effect may take further turns. It has no answer if its client has no session.</summary>
+internal sealed record DirectCall(ulong Origin, ClientOperation Asked, ByteWriter? Answer = null, long Number = 0);
+
 /// <summary>
 /// Executes the sessions and operations of direct clients as part of the certified state. Signatures are verified earlier, so everything
 /// here is deterministic.
@@ -30,15 +33,14 @@ internal sealed class DirectSessions
     public DirectSessions(SessionHost sessions)
     {
         _sessions = sessions;
-        sessions.SessionEnded = End;
+        sessions.Applier.SessionEnded = End;
     }
 
     public DirectClient? Find(ulong origin) => _clients.GetValueOrDefault(origin);
 
-    /// <summary>Applies an operation and returns its reply, or <see langword="null"/> if it is a duplicate or invalid.</summary>
-    public byte[]? Apply(Envelope envelope, long stamp, out long sequence)
+    /// <summary>Begins to apply an operation. Returns <see langword="null"/> if it is a duplicate or invalid.</summary>
+    public DirectCall? Begin(Envelope envelope, long stamp)
     {
-        sequence = 0;
         ForgetEnded();
         if (
             ClientOperation.Read(envelope.Body) is not { Operation.Length: > 0 } asked
@@ -46,7 +48,6 @@ internal sealed class DirectSessions
             || asked.Key.Number != envelope.Origin
         )
             return null;
-        sequence = asked.Sequence;
         var known = Find(envelope.Origin);
         if (known is not null && (known.Key != asked.Key || asked.Sequence <= known.Sequence))
             return null;
@@ -55,18 +56,28 @@ internal sealed class DirectSessions
         if (known is not { Session: not 0 } && kind == DirectKind.Open)
             known = Open(asked.Key, what, stamp);
         if (known is not { Session: not 0 })
-            return NoSession(_sessions.AppliedIndex);
+            return new(envelope.Origin, asked);
         _sessions.TouchDirect(known.Session, stamp);
         var answer = DirectAnswer.Begin();
-        long number = Do(kind, what, stamp, known, answer);
-        byte[] result = DirectAnswer.End(answer, session: true, number);
-        known = Find(envelope.Origin)!; // it may have closed its session
-        _clients[envelope.Origin] = known with
+        return new(envelope.Origin, asked, answer, Do(kind, what, stamp, known, answer));
+    }
+
+    /// <summary>Records and returns the reply, once the operation is applied completely.</summary>
+    public byte[] Complete(DirectCall call)
+    {
+        if (call.Answer is not { } answer)
+            return NoSession(_sessions.AppliedIndex);
+        var kind = (DirectKind)call.Asked.Operation.Span[0];
+        if (kind == DirectKind.Write)
+            answer.Bytes(_sessions.Applier.Slices.Result);
+        byte[] result = DirectAnswer.End(answer, session: true, call.Number);
+        var known = Find(call.Origin)!;
+        _clients[call.Origin] = known with
         {
-            Sequence = asked.Sequence,
+            Sequence = call.Asked.Sequence,
             Result = kind == DirectKind.Read && result.Length > MaxKeptReadBytes ? [] : result,
         };
-        return kind == DirectKind.List ? ReadUnkept(known.Key, asked) : result;
+        return kind == DirectKind.List ? ReadUnkept(known.Key, call.Asked) : result;
     }
 
     /// <summary>Creates the reply for a client that had no session in that slot.</summary>
@@ -134,12 +145,12 @@ internal sealed class DirectSessions
                 _request.Clear();
                 machine.BeginAnonymousRequest(_request);
                 _request.Bytes(what);
-                return _sessions.WriteDirect(client.Key, client.Session, _request.Written, stamp, answer);
+                return _sessions.WriteDirect(client.Key, client.Session, _request.Written, stamp);
             case DirectKind.Read:
                 machine.Answer(client.Key, what, answer);
                 break;
             case DirectKind.Close:
-                _sessions.CloseDirect(client.Session);
+                _sessions.Applier.CloseSession(client.Session, null);
                 break;
             default:
                 return client.Session;

@@ -11,19 +11,26 @@ internal sealed class StateTree : IBucketWatcher
     /// <summary>The number of parts. A part is the unit in which state is requested and transferred.</summary>
     public const int Parts = 128;
 
+    /// <summary>The work of encoding and hashing a byte of a bucket.</summary>
+    private const int WorkPerByte = 4;
+
     private readonly IBucketedMachine _machine;
+    private readonly TurnMeter _meter;
     private readonly int _bucketsOfPart;
     private readonly Digest[] _buckets;
     private readonly Digest[] _parts = new Digest[Parts];
     private readonly bool[] _isChanged;
-    private readonly List<int> _changed = [];
+    private readonly Stack<int> _changed = [];
+    private readonly SortedSet<int> _changedParts = [];
     private readonly SortedDictionary<int, byte[]> _early = [];
     private readonly ByteWriter _rows = new(4096);
-    private int _unwritten = Parts; // the first part that the frozen view still needs
+    private readonly ByteWriter _frozenPart = new(4096);
+    private int _frozenCount;
+    private int _unwritten = int.MaxValue; // the first bucket that the frozen view still needs
 
-    public StateTree(IBucketedMachine machine)
+    public StateTree(IBucketedMachine machine, TurnMeter meter)
     {
-        _machine = machine;
+        (_machine, _meter) = (machine, meter);
         _bucketsOfPart = machine.Buckets / Parts;
         _buckets = new Digest[machine.Buckets];
         _isChanged = new bool[machine.Buckets];
@@ -33,37 +40,42 @@ internal sealed class StateTree : IBucketWatcher
 
     public void Changing(int bucket)
     {
-        if (bucket / _bucketsOfPart >= _unwritten && !_early.ContainsKey(bucket))
+        if (bucket >= _unwritten && !_early.ContainsKey(bucket))
             _early.Add(bucket, Rows(bucket).ToArray());
         if (_isChanged[bucket])
             return;
         _isChanged[bucket] = true;
-        _changed.Add(bucket);
+        _changed.Push(bucket);
+    }
+
+    /// <summary>Updates the digest of one bucket or part. Returns false if all were current.</summary>
+    public bool HashSome()
+    {
+        if (_changed.TryPop(out int bucket))
+        {
+            _isChanged[bucket] = false;
+            var rows = Rows(bucket);
+            _buckets[bucket] = rows.IsEmpty ? default : Digest.Of(rows);
+            _changedParts.Add(bucket / _bucketsOfPart);
+            return true;
+        }
+        if (_changedParts.Count == 0)
+            return false;
+        int part = _changedParts.Min;
+        _changedParts.Remove(part);
+        _parts[part] = DigestOf(_buckets.AsSpan(part * _bucketsOfPart, _bucketsOfPart));
+        _meter.Spend(_bucketsOfPart * Digest.Bytes);
+        return true;
     }
 
     /// <summary>Returns the current digests of all parts.</summary>
     public ReadOnlySpan<Digest> Update()
     {
-        if (_changed.Count == 0)
-            return _parts;
-        _changed.Sort();
-        int last = -1;
-        foreach (int bucket in _changed)
-        {
-            _isChanged[bucket] = false;
-            var rows = Rows(bucket);
-            _buckets[bucket] = rows.IsEmpty ? default : Digest.Of(rows);
-            int part = bucket / _bucketsOfPart;
-            if (last >= 0 && part != last)
-                Sum(last);
-            last = part;
-        }
-        Sum(last);
-        _changed.Clear();
+        while (HashSome()) { }
         return _parts;
     }
 
-    /// <summary>Fixes the view that <see cref="WriteNext"/> writes.</summary>
+    /// <summary>Fixes the view that <see cref="WriteSome"/> writes.</summary>
     public void Freeze()
     {
         _early.Clear();
@@ -73,21 +85,28 @@ internal sealed class StateTree : IBucketWatcher
     public void Unfreeze()
     {
         _early.Clear();
-        _unwritten = Parts;
+        _unwritten = int.MaxValue;
     }
 
-    /// <summary>Appends the frozen view's next part.</summary>
-    public void WriteNext(ByteWriter into)
+    /// <summary>Encodes a slice of the frozen view's next part. Returns the part once it is complete, and nothing before.</summary>
+    public ReadOnlySpan<byte> WriteSome()
     {
-        int part = _unwritten++;
-        int countAt = Begin(into);
-        int count = 0;
-        for (int i = 0; i < _bucketsOfPart; i++)
+        if (_unwritten % _bucketsOfPart == 0)
         {
-            int bucket = part * _bucketsOfPart + i;
-            count += _early.Remove(bucket, out byte[]? rows) ? Write(i, rows, into) : Write(i, Rows(bucket), into);
+            _frozenPart.Clear();
+            Begin(_frozenPart);
+            _frozenCount = 0;
         }
-        into.PatchInt32(countAt, count);
+        for (long began = _meter.Total; _meter.Total - began <= _meter.Slice; )
+        {
+            int bucket = _unwritten++;
+            _frozenCount += Write(bucket % _bucketsOfPart, _early.Remove(bucket, out byte[]? rows) ? rows : Rows(bucket), _frozenPart);
+            if (_unwritten % _bucketsOfPart != 0)
+                continue;
+            _frozenPart.PatchInt32(0, _frozenCount);
+            return _frozenPart.Written;
+        }
+        return [];
     }
 
     /// <summary>Appends a part of the current state.</summary>
@@ -124,15 +143,18 @@ internal sealed class StateTree : IBucketWatcher
         return DigestOf(buckets);
     }
 
-    /// <summary>Restores a part. Call it between the machine's BeginRestore and EndRestore.</summary>
-    public void Restore(ReadOnlySpan<byte> part)
+    /// <summary>Restores the bucket that follows the bytes of a part that were taken. Returns false if it is malformed.</summary>
+    public bool RestoreSome(ReadOnlySpan<byte> part, ref int taken)
     {
         var r = new ByteReader(part);
-        for (int left = r.Count(6); left > 0; left--)
+        r.Bytes(Math.Max(taken, sizeof(int)));
+        if (!r.AtEnd)
         {
             r.UInt16();
             _machine.RestoreBucket(r.Sized());
         }
+        taken = r.Position;
+        return r.Ok;
     }
 
     private static int Write(int bucket, ReadOnlySpan<byte> rows, ByteWriter into)
@@ -148,10 +170,9 @@ internal sealed class StateTree : IBucketWatcher
     {
         _rows.Clear();
         _machine.WriteBucket(bucket, _rows);
+        _meter.Spend(WorkPerByte * (long)_rows.Length);
         return _rows.Written;
     }
-
-    private void Sum(int part) => _parts[part] = DigestOf(_buckets.AsSpan(part * _bucketsOfPart, _bucketsOfPart));
 
     private static Digest DigestOf(ReadOnlySpan<Digest> buckets)
     {

@@ -9,6 +9,9 @@ internal interface IApplyObserver
     /// <summary>Called after an entry was applied. Its position and checksum are valid, but its payload may be gone.</summary>
     void OnApplied(in EntryView entry);
 
+    /// <summary>Called between the commands of a PBFT slot, whose responses do not wait for its end.</summary>
+    void OnCommandApplied() { }
+
     void OnInstalled(in SnapshotIdentity snapshot);
 }
 
@@ -36,6 +39,11 @@ internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplica
     public IEntryTarget? Target { get; set; }
 
     public IApplyObserver? Observer { get; set; }
+
+    /// <inheritdoc cref="IEntryTarget.IsBusy"/>
+    public bool IsBusy => Receiver.IsBusy;
+
+    private IEntryTarget Receiver => Target ?? _state;
 
     /// <summary>Gets the index up to which entries are decided.</summary>
     public long DeliveredIndex { get; private set; }
@@ -68,10 +76,10 @@ internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplica
                 break;
             if (Target is null)
                 history.Add(entry.Term, entry.Kind, LogHistory.ContentOf(entry));
-            (Target ?? _state).Apply(entry);
+            Receiver.Apply(entry);
             AppliedBytes += entry.Payload.Length;
             meter.Spend(Work.Request + entry.Payload.Length);
-            if (_state.IsBusy)
+            if (IsBusy)
             {
                 _unfinished = (entry.Index, entry.Term, entry.Kind, entry.Checksum);
                 return count + 1; // Continue ends the batch
@@ -87,11 +95,11 @@ internal sealed class EntryApplier(CoreDriver driver, PartitionLog log, IReplica
     /// <summary>Continues an entry that takes several turns. It counts as applied after its last slice.</summary>
     public void Continue()
     {
-        if (!_state.IsBusy)
+        if (!IsBusy)
             return;
-        while (_state.IsBusy && MayStep())
-            _state.Continue();
-        if (_state.IsBusy || _unfinished.Index == 0)
+        while (IsBusy && MayStep())
+            Receiver.Continue();
+        if (IsBusy || _unfinished.Index == 0)
             return;
         _completedInTurn = meter.Turn;
         var (index, term, kind, checksum) = _unfinished;

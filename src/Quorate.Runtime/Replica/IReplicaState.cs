@@ -5,13 +5,43 @@ internal interface IEntryTarget
 {
     /// <summary>Applies one entry. The host guarantees order and no gap.</summary>
     void Apply(in EntryView entry);
+
+    /// <summary>
+    /// Gets a value indicating whether an operation spans several turns. Until it completes, nothing is applied, proposed or frozen for a
+    /// snapshot.
+    /// </summary>
+    bool IsBusy => false;
+
+    /// <summary>Runs the next slice of that operation.</summary>
+    void Continue() { }
+}
+
+/// <summary>A state that a snapshot can replace.</summary>
+internal interface IRestorable
+{
+    ulong Digest { get; }
+
+    /// <summary>Empties the state; slices follow.</summary>
+    void BeginRestore();
+
+    /// <summary>
+    /// Restores all or part of a slice, which may contain the configuration, and advances <paramref name="taken"/> by the bytes consumed.
+    /// Returns false if it is malformed.
+    /// </summary>
+    bool RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration);
+
+    /// <inheritdoc cref="ISlicedMachine.ContinueRestore"/>
+    bool ContinueRestore() => false;
+
+    /// <summary>Finishes restoring. Returns false if the state is incomplete.</summary>
+    bool EndRestore() => true;
 }
 
 /// <summary>
 /// The state that a core replicates: sessions with a state machine, or a table of registers. It supplies proposals, applies decided
 /// entries, and writes and restores snapshots. Only the replica host calls it, on the event loop.
 /// </summary>
-internal interface IReplicaState : IEntryTarget
+internal interface IReplicaState : IEntryTarget, IRestorable
 {
     long AppliedIndex { get; }
     ulong AppliedTerm { get; }
@@ -54,15 +84,6 @@ internal interface IReplicaState : IEntryTarget
     /// <summary>Moves what may be proposed now into <see cref="Proposals"/>.</summary>
     void TakeProposals() { }
 
-    /// <summary>
-    /// Gets a value indicating whether an operation spans several turns. Until it completes, nothing is applied, proposed or frozen for a
-    /// snapshot.
-    /// </summary>
-    bool IsBusy => false;
-
-    /// <summary>Runs the next slice of that operation.</summary>
-    void Continue() { }
-
     /// <inheritdoc cref="Frontends.IFrontend.IsCongested"/>
     bool IsCongested => false;
 
@@ -87,8 +108,6 @@ internal interface IReplicaState : IEntryTarget
     /// </summary>
     IReadOnlyList<Payload>? Records => null;
 
-    ulong Digest { get; }
-
     /// <summary>Gets the approximate size of a snapshot.</summary>
     long EncodedBytes { get; }
     long RowCount { get; }
@@ -105,21 +124,6 @@ internal interface IReplicaState : IEntryTarget
 
     /// <summary>Stops all access to the state, because a snapshot is about to replace it.</summary>
     void BeginInstall() { }
-
-    /// <summary>Empties the state; slices follow.</summary>
-    void BeginRestore();
-
-    /// <summary>
-    /// Restores all or part of a slice, which may contain the configuration, and advances <paramref name="taken"/> by the bytes consumed.
-    /// Returns false if it is malformed.
-    /// </summary>
-    bool RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration);
-
-    /// <inheritdoc cref="ISlicedMachine.ContinueRestore"/>
-    bool ContinueRestore() => false;
-
-    /// <summary>Finishes restoring. Returns false if the state is incomplete.</summary>
-    bool EndRestore() => true;
 
     /// <summary>Moves the state to the position of the restored snapshot.</summary>
     void EndInstall(in SnapshotIdentity snapshot, ConfigurationAt configuration);

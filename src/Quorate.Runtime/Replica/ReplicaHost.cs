@@ -173,11 +173,8 @@ internal class ReplicaHost
 
     private protected virtual bool SnapshotWantsTurn => _compactor.WantsTurn;
 
-    /// <summary>Gets whether an install is spread over several turns.</summary>
-    private protected virtual bool InstallsInSlices => true;
-
     /// <summary>Gets a value indicating whether an install, or an operation of the state, is spanning several turns.</summary>
-    public bool IsBusy => _installing is not null || _state.IsBusy;
+    public bool IsBusy => _installing is not null || _applier.IsBusy;
 
     /// <summary>Restores the newest snapshot, and starts the core from the recovered log and the initial configuration.</summary>
     public virtual void Start(Instant now, ReplicaId self, ulong seed, ClusterConfiguration formed)
@@ -235,7 +232,7 @@ internal class ReplicaHost
     private protected void ApplyTo(IEntryTarget target) => _applier.Target = target;
 
     /// <summary>Sets the observer of applied entries, for the simulator.</summary>
-    public void Observe(IApplyObserver observer) => _applier.Observer = observer;
+    public virtual void Observe(IApplyObserver observer) => _applier.Observer = observer;
 
     // ---- Input
 
@@ -564,10 +561,7 @@ internal class ReplicaHost
         _state.BeginInstall();
         History.Restore(body.Snapshot, _store.Snapshots.TrailerOf(body));
         _applier.Reset(body.Snapshot.Index);
-        if (InstallsInSlices)
-            _installing = new SnapshotRestore(_state, _store, body);
-        else
-            EndInstall(body.Snapshot, Restore(body));
+        _installing = new SnapshotRestore(BeginRestore(), _store, body);
     }
 
     private void ContinueInstalling()
@@ -575,25 +569,24 @@ internal class ReplicaHost
         if (_installing is not { } installing || installing.Continue(_meter) is not { } configuration)
             return;
         _installing = null;
-        EndInstall(installing.Snapshot, configuration);
-    }
-
-    private void EndInstall(in SnapshotIdentity snapshot, ConfigurationAt configuration)
-    {
-        _state.EndInstall(snapshot, configuration);
+        OnRestored(installing);
+        _state.EndInstall(installing.Body.Snapshot, configuration);
         _compactor.OnInstalled();
-        _applier.Observer?.OnInstalled(snapshot);
+        _applier.Observer?.OnInstalled(installing.Body.Snapshot);
     }
 
     private ConfigurationAt RestoreAtStart(in SnapshotIdentity snapshot)
     {
-        var body = _store.Snapshots.Newest(Partition);
-        var configuration = Restore(body);
-        History.Restore(snapshot, _store.Snapshots.TrailerOf(body));
+        var restore = new SnapshotRestore(BeginRestore(), _store, _store.Snapshots.Newest(Partition));
+        var configuration = restore.Continue(new TurnMeter())!;
+        OnRestored(restore);
+        History.Restore(snapshot, _store.Snapshots.TrailerOf(restore.Body));
         _state.EndInstall(snapshot, configuration);
         return configuration;
     }
 
-    private protected virtual ConfigurationAt Restore(in BodyHandle body) =>
-        new SnapshotRestore(_state, _store, body).Continue(new TurnMeter())!;
+    /// <summary>Returns what a snapshot is restored into.</summary>
+    private protected virtual IRestorable BeginRestore() => _state;
+
+    private protected virtual void OnRestored(SnapshotRestore restore) { }
 }

@@ -14,7 +14,7 @@ internal sealed class SnapshotRestore
     /// <summary>The most bytes that one step reads. Only the first slices of a snapshot are much longer.</summary>
     private const int ReadBytes = 512 * 1024;
 
-    private readonly IReplicaState _state;
+    private readonly IRestorable _state;
     private readonly SnapshotReader _reader;
     private ConfigurationAt? _configuration;
     private TurnMeter.Claim _claim;
@@ -24,15 +24,18 @@ internal sealed class SnapshotRestore
     private bool _hasAllSlices;
 
     /// <summary>Empties the state and opens the snapshot.</summary>
-    public SnapshotRestore(IReplicaState state, MemberStore store, in BodyHandle body)
+    public SnapshotRestore(IRestorable state, MemberStore store, in BodyHandle body)
     {
         _state = state;
-        Snapshot = body.Snapshot;
+        Body = body;
         state.BeginRestore();
         _reader = store.Snapshots.OpenForRestore(body);
     }
 
-    public SnapshotIdentity Snapshot { get; }
+    public BodyHandle Body { get; }
+
+    /// <summary>Gets the places of the restored slices in the snapshot.</summary>
+    public List<(long At, int Length)> Extents { get; } = [];
 
     /// <summary>Restores as much as the meter allows.</summary>
     /// <returns>The snapshot's configuration once the state is complete and matches the digest, or <see langword="null"/> before.</returns>
@@ -65,17 +68,19 @@ internal sealed class SnapshotRestore
         if (!_state.RestoreSome(_reader.Slice, ref _taken, ref _configuration))
             throw Mismatch();
         meter.Spend(Work.Request + (long)WorkPerByte * (_taken - before));
-        if (_taken == _reader.Slice.Length)
-            _taken = 0;
+        if (_taken < _reader.Slice.Length)
+            return;
+        Extents.Add((_reader.Position - _taken, _taken));
+        _taken = 0;
     }
 
     private ConfigurationAt Finish()
     {
-        if (!_state.EndRestore() || _configuration is null || _state.Digest != Snapshot.Digest)
+        if (!_state.EndRestore() || _configuration is null || _state.Digest != Body.Snapshot.Digest)
             throw Mismatch();
         return _configuration;
     }
 
     private InvariantException Mismatch() =>
-        new("SnapshotRestores", $"the snapshot at index {Snapshot.Index} does not reproduce the state that it was taken from");
+        new("SnapshotRestores", $"the snapshot at index {Body.Snapshot.Index} does not reproduce the state that it was taken from");
 }

@@ -7,7 +7,7 @@ namespace Quorate.Runtime.Sessions;
 internal sealed class ApplySlices(SessionContext context)
 {
     private readonly ByteWriter _result = new(4096);
-    private ISlicedMachine? _machine = context.Machine as ISlicedMachine;
+    private readonly ISlicedMachine? _machine = context.Machine as ISlicedMachine;
     private ApplyContext _applying;
 
     /// <summary>A copy of the unfinished transaction, or null for the end of a session.</summary>
@@ -17,6 +17,9 @@ internal sealed class ApplySlices(SessionContext context)
     /// <summary>Gets a value indicating whether an entry is partly applied. Meanwhile, nothing else is prepared or applied.</summary>
     public bool IsUnfinished { get; private set; }
 
+    /// <summary>Gets or sets a value indicating whether further commands of the same entry follow in a later turn, as in PBFT.</summary>
+    public bool IsWithinSlot { get; set; }
+
     /// <summary>Gets a value indicating whether only pings may be answered, so that the partial state stays hidden.</summary>
     public bool IsHidden
     {
@@ -24,15 +27,12 @@ internal sealed class ApplySlices(SessionContext context)
         {
             bool isHidden = IsUnfinished;
             Mutants.Swap(Mutant.PartialEntryVisible, ref isHidden, _transaction is null && IsUnfinished);
-            return isHidden;
+            return isHidden || IsWithinSlot;
         }
     }
 
     /// <summary>Gets the result of the last transaction that was applied with a request for it.</summary>
     public ReadOnlySpan<byte> Result => _result.Written;
-
-    /// <summary>Makes every later command a single step, because an entry may hold several of them.</summary>
-    public void Disable() => _machine = null;
 
     public void Apply(in ApplyContext applying, ReadOnlySpan<byte> transaction)
     {
@@ -63,7 +63,7 @@ internal sealed class ApplySlices(SessionContext context)
             _transaction = null;
     }
 
-    public void Abandon() => (IsUnfinished, _transaction, _position) = (false, null, 0);
+    public void Abandon() => (IsUnfinished, IsWithinSlot, _transaction, _position) = (false, false, null, 0);
 
     public void Trim(int maxBytes)
     {

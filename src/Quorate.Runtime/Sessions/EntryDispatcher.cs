@@ -50,14 +50,8 @@ internal sealed class EntryDispatcher(
         }
     }
 
-    /// <summary>Advances the applied index. The caller applies the entry's commands, all in one step (pbft.md §17 H2).</summary>
-    public void BeginBatch(long index, ulong term)
-    {
-        applier.Slices.Disable();
-        BeginEntry(index, term);
-    }
-
-    private void BeginEntry(long index, ulong term)
+    /// <summary>Advances the applied index. The caller applies the entry's commands.</summary>
+    public void BeginEntry(long index, ulong term)
     {
         Invariant.That(index == context.AppliedIndex + 1, "ApplyInOrder", $"entry {index} after {context.AppliedIndex}");
         context.AppliedIndex = index;

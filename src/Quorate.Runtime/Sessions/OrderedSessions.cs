@@ -214,8 +214,8 @@ internal sealed class OrderedSessions(
         _table.Find(session)!.TouchedAt = context.ExpiryMicros;
     }
 
-    /// <summary>Prepares and applies a direct client's write at the current position. Appends the result and returns the zxid.</summary>
-    public long WriteDirect(in PublicKey key, long session, ReadOnlySpan<byte> request, long stamp, ByteWriter result)
+    /// <summary>Prepares and applies a direct client's write at the current position. Returns the zxid.</summary>
+    public long WriteDirect(in PublicKey key, long session, ReadOnlySpan<byte> request, long stamp)
     {
         if (!prepare.IsOpen)
             OpenPrepare();
@@ -223,7 +223,6 @@ internal sealed class OrderedSessions(
         prepare.PrepareSweep(request, stamp, _prepared, session, key);
         long zxid = applier.ApplyToMachine(Command.Read(_prepared.Written), wantsResult: true);
         prepare.OnApplied();
-        result.Bytes(applier.Slices.Result);
         return zxid;
     }
 }

@@ -308,21 +308,14 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     public Func<Connection, IConnectionOwner>? Direct { get; internal set; }
 
-    /// <summary>Gets or sets the callback that apply invokes for each session that ends.</summary>
-    internal Action<long>? SessionEnded
-    {
-        get => _applier.SessionEnded;
-        set => _applier.SessionEnded = value;
-    }
+    internal SessionApplier Applier => _applier;
 
     internal long OpenDirect(int timeoutMillis, long stamp) => _ordered.OpenDirect(timeoutMillis, stamp);
 
     internal void TouchDirect(long session, long stamp) => _ordered.TouchDirect(session, stamp);
 
-    internal void CloseDirect(long session) => _applier.CloseSession(session, null);
-
-    internal long WriteDirect(in PublicKey key, long session, ReadOnlySpan<byte> request, long stamp, ByteWriter result) =>
-        _ordered.WriteDirect(key, session, request, stamp, result);
+    internal long WriteDirect(in PublicKey key, long session, ReadOnlySpan<byte> request, long stamp) =>
+        _ordered.WriteDirect(key, session, request, stamp);
 
     // ---- The turn
 
@@ -535,8 +528,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     public void Apply(in EntryView entry) => _entries.Apply(entry);
 
-    /// <inheritdoc cref="EntryDispatcher.BeginBatch"/>
-    public void BeginBatch(long index, ulong term) => _entries.BeginBatch(index, term);
+    /// <inheritdoc cref="EntryDispatcher.BeginEntry"/>
+    public void BeginBatch(long index, ulong term) => _entries.BeginEntry(index, term);
 
     /// <inheritdoc cref="OrderedSessions.Apply"/>
     public void ApplyOrdered(in Command command) => _ordered.Apply(command);
@@ -579,7 +572,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
             _ordered.ProposeAgain(); // the core dropped its waiting proposals with the old state
     }
 
-    ulong IReplicaState.Digest => StateSnapshots.DigestOf(this);
+    ulong IRestorable.Digest => StateSnapshots.DigestOf(this);
     long IReplicaState.EncodedBytes => Machine.EncodedBytes;
     long IReplicaState.RowCount => Machine.RowCount;
 
@@ -589,12 +582,12 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     void IReplicaState.AbandonSnapshot() => Machine.AbandonSnapshot();
 
-    void IReplicaState.BeginRestore() => Machine.BeginRestore();
+    void IRestorable.BeginRestore() => Machine.BeginRestore();
 
-    bool IReplicaState.ContinueRestore() => (Machine as ISlicedMachine)?.ContinueRestore() == true;
+    bool IRestorable.ContinueRestore() => (Machine as ISlicedMachine)?.ContinueRestore() == true;
 
-    bool IReplicaState.EndRestore() => Machine.EndRestore();
+    bool IRestorable.EndRestore() => Machine.EndRestore();
 
-    bool IReplicaState.RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration) =>
+    bool IRestorable.RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration) =>
         StateSnapshots.Restore(this, slice, ref taken, inSteps: true, ref configuration);
 }

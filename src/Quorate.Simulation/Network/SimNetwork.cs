@@ -24,6 +24,9 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
     /// <summary>Whether the machine has power. Without it, the machine sends nothing, not even resets.</summary>
     public bool Powered { get; private set; } = true;
 
+    /// <summary>The number of connections that the last turn has accepted or read.</summary>
+    public int ConnectionsRead { get; private set; }
+
     public Connection Connect(string address, IConnectionOwner owner)
     {
         var end = new SimConnection(this)
@@ -65,11 +68,9 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
     /// <summary>Delivers the input that arrived since the last turn.</summary>
     public void Dispatch()
     {
-        foreach (var wire in _arrived.ToArray())
-            if (!wire.Acceptor.Over)
-                Accept(wire);
-        _arrived.Clear();
+        AcceptSome();
         (_marked, _spare) = (_spare, _marked);
+        ConnectionsRead += _spare.Count;
         foreach (var end in _spare)
         {
             end.Marked = false;
@@ -161,6 +162,22 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
     {
         if (!end.Over)
             end.Flush();
+    }
+
+    /// <summary>Accepts as many connections as a real turn. The input of the others stays unread until then.</summary>
+    private void AcceptSome()
+    {
+        var accepted = _arrived.GetRange(0, Math.Min(_arrived.Count, Transport.Sockets.SocketNetwork.AcceptsPerTurn));
+        foreach (var wire in accepted)
+        {
+            if (!wire.Acceptor.Over)
+                Accept(wire);
+            if (wire.Acceptor.NewBytes || wire.Acceptor.Ended is not null)
+                Mark(wire.Acceptor);
+        }
+        _arrived.RemoveRange(0, ConnectionsRead = accepted.Count);
+        if (_arrived.Count > 0)
+            wake();
     }
 
     private void Accept(Wire wire)

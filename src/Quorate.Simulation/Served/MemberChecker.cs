@@ -32,7 +32,7 @@ internal sealed class MemberChecker(Trace trace, DigestChecker digests)
                 throw new BreachException("ElectionSafety", $"n{_leaders[status.Term]} and n{member.Number} both lead term {status.Term}");
         }
         var sessions = member.Member.Sessions;
-        if (sessions.AppliedIndex == member.SeenApplied || sessions.IsBusy || sessions.IsApplying)
+        if (sessions.AppliedIndex == member.SeenApplied || member.Member.Host!.IsBusy || sessions.IsApplying)
             return;
         member.SeenApplied = sessions.AppliedIndex;
         ulong digest = StateSnapshots.DigestOf(sessions);

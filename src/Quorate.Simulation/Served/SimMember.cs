@@ -210,9 +210,11 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         ulong term = _world.Protocol == "multi-paxos" ? 0 : entry.Term;
         _world.Digests.Applied(entry.Index, term, _world.Protocol == "pbft" ? 0 : entry.Checksum, Number);
         _world.Digests.At(entry.Index, StateSnapshots.DigestOf(Member.Sessions), Number);
-        if (_world.Partition == 0)
+        if (_world.Partition == 0 && _world.Protocol != "pbft")
             _world.OnApplied(this, entry.Index);
     }
+
+    public void OnCommandApplied() => _world.OnApplied(this, Member.Sessions.Table.Zxid);
 
     public void OnInstalled(in SnapshotIdentity snapshot) =>
         _world.Digests.At(snapshot.Index, StateSnapshots.DigestOf(Member.Sessions), Number);
@@ -277,7 +279,7 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         long wake = member.Poll(now);
         Network.Collect();
         IsWorking = false;
-        TurnChecker.Check(Number, member.Meter, EntryBytes);
+        TurnChecker.Check(Number, member.Meter, EntryBytes, Network.ConnectionsRead);
         if (member.ForcedStop is { } forced)
         {
             Note(Severity.Error, $"stops: {forced.Message}");

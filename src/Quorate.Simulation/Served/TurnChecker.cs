@@ -8,10 +8,13 @@ internal static class TurnChecker
     private const int WorkPerEntryByte = 24;
     private const int RestoredSliceWork = SnapshotRestore.WorkPerByte * LogCompactor.SliceBytes;
 
-    public static void Check(int member, TurnMeter meter, int entryBytes)
+    /// <param name="connections">The connections that the turn has read. Accepting them and answering their pings never waits.</param>
+    public static void Check(int member, TurnMeter meter, int entryBytes, int connections)
     {
         long entryStep = WorkPerEntryByte * (long)entryBytes;
-        Require("in a turn", meter.Spent, meter.Budget, entryStep + RestoredSliceWork);
+        Require("in a turn", meter.Spent, meter.Budget, entryStep + RestoredSliceWork + connections * Work.Connection);
+        Require("on requests", meter.SpentOn(TurnActivity.Requests), meter.Share, entryStep);
+        Require("on applying", meter.SpentOn(TurnActivity.Applying), meter.Share, entryStep);
         Require("on preparing", meter.SpentOn(TurnActivity.Preparing), meter.Share, entryStep);
         Require("on watchers", meter.SpentOn(TurnActivity.Notifying), meter.Share, Work.Send + entryBytes);
 

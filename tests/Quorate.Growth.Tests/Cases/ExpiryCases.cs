@@ -1,3 +1,4 @@
+using Quorate.Runtime.Sessions;
 using Quorate.ZooKeeper;
 using static Quorate.Growth.Tests.Cases.Nodes;
 using static Quorate.Growth.Tests.Harness.Trial;
@@ -35,7 +36,10 @@ internal static class ExpiryCases
     private static void LoseSessions(Trial t)
     {
         t.Cluster.FailOver();
-        t.Cluster.Run(WireClient.ShortTimeoutMillis + 2_000);
+        t.Cluster.Until(() => t.Cluster.Leader.Member.Sessions.Table.Sessions.All(IsLong));
+        t.Cluster.Run(millis: 2_000); // without a leader, locks are released with the heartbeats
+
+        static bool IsLong(Session session) => session.TimeoutMillis >= WireClient.LongTimeoutMillis;
     }
 
     private static void ExpireEphemerals(Trial t)

@@ -1,3 +1,4 @@
+using Quorate.Typed.Gossip;
 using static Quorate.Growth.Tests.Harness.GrowthCase;
 using static Quorate.Growth.Tests.Harness.Trial;
 using static Quorate.Wire.PrimitiveKind;
@@ -23,7 +24,45 @@ internal static class GossipCases
             },
             Of("gossip watch", "watches x changes of other maps", WatchManyMaps),
             new("gossip watchers disconnect", "clients x watches", Disconnect),
+            Replicas("gossip member returns", "entries of one group", static t => Return(t, groups: 1, entries: 20 * t.N)),
+            Replicas("gossip member returns", "groups x entries", static t => Return(t, groups: t.N / 20, entries: t.N)),
+            Replicas("gossip removals", "entries x their size", RemoveLarge),
         ];
+
+    /// <summary>A step merges one page.</summary>
+    private static GrowthCase Replicas(string subject, string sizes, Action<Trial> run) =>
+        new(subject, sizes, run) { Members = 3, StepRows = static _ => 1_500 };
+
+    private static void Return(Trial t, int groups, int entries)
+    {
+        var stopped = t.Cluster.Follower;
+        t.Prepare(groups, i => AdministrationCases.CreateGossipGroup(t, Key(i)));
+        t.Cluster.Settle();
+        stopped.Kill();
+        foreach (var client in t.Prepare(groups, i => new GossipClient(t.Cluster, t.Cluster.Leader, Key(i))))
+            t.Prepare(entries, i => Write(client, "p", Key(i)));
+        t.Measure(groups * entries, () =>
+        {
+            t.Cluster.Start(stopped);
+            AwaitEntries(t, stopped, Times(groups, Key), entries);
+        });
+    }
+
+    private static void RemoveLarge(Trial t)
+    {
+        var client = Connect(t, 1)[0];
+        for (int i = 0; i < t.N; i++)
+            client.Request(GossipFrame.Write, Map, "p", Key(i), new byte[32 * t.N], false, 0).Wait();
+        AwaitEntries(t, t.Cluster.Follower, [Group], t.N);
+        t.Measure(t.N * t.N, () =>
+        {
+            t.Each(i => client.Request(GossipFrame.Remove, Map, "p", Key(i), false, 0));
+            AwaitEntries(t, t.Cluster.Follower, [Group], 0);
+        });
+    }
+
+    private static void AwaitEntries(Trial t, GrowthMember member, List<string> groups, int entries) =>
+        t.Cluster.Until(() => groups.TrueForAll(g => (member.Member.Groups?.Gossip as GossipGroups)?.Find(g)?.State.Count == entries));
 
     private static List<GossipClient> Connect(Trial t, int count)
     {

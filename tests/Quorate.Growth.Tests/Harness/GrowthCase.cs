@@ -1,4 +1,6 @@
 using System.Globalization;
+using Quorate.Runtime;
+using Quorate.Transport.Sockets;
 
 namespace Quorate.Growth.Tests.Harness;
 
@@ -18,7 +20,7 @@ internal sealed record GrowthCase(string Subject, string Sizes, Action<Trial> Ru
     /// <summary>The work that each further row or part may add to a step.</summary>
     private const long RowWork = 2_000;
 
-    public string Name => $"{Subject}: {Sizes}";
+    public string Name => Protocol == "raft" ? $"{Subject}: {Sizes}" : $"{Subject}: {Sizes}, under {Protocol}";
 
     /// <summary>Gets the operation that the case covers and must send while it is measured, or null for a mass event.</summary>
     public string? Operation { get; init; }
@@ -29,6 +31,10 @@ internal sealed record GrowthCase(string Subject, string Sizes, Action<Trial> Ru
     public int Size { get; init; } = 200;
 
     public int Members { get; init; } = 1;
+
+    public string Protocol { get; init; } = "raft";
+
+    public AgreementOptions Agreement { get; init; } = new();
 
     /// <summary>Gets the rows or parts of the largest single request or log entry at a size. They never include its fan-out.</summary>
     public Func<int, int> StepRows { get; init; } = static _ => 0;
@@ -72,7 +78,8 @@ internal sealed record GrowthCase(string Subject, string Sizes, Action<Trial> Ru
 
     private long TurnLimitAt(int size) => Budget + (IsAtLimit ? Limits.StepWork : StepAt(size));
 
-    private long StepAt(int size) => SmallStep + Math.Max(RowWork * StepRows(size), Reconnects ? Work.Connection * Math.Min(size, 256) : 0);
+    private long StepAt(int size) =>
+        SmallStep + Math.Max(RowWork * StepRows(size), Reconnects ? Work.Connection * Math.Min(size, SocketNetwork.AcceptsPerTurn) : 0);
 
     private Measurement Measure(int size)
     {

@@ -15,7 +15,7 @@ internal sealed class GrowthCluster
     private readonly Schedule _schedule = new();
     private readonly GrowthMember[] _members;
 
-    public GrowthCluster(int members, long budget)
+    public GrowthCluster(GrowthCase growthCase)
     {
         var fabric = new SimFabric(_schedule, seed: 1, new Trace(null))
         {
@@ -23,7 +23,9 @@ internal sealed class GrowthCluster
             Chop = 0,
             WindowBytes = 4 * 1024 * 1024,
         };
-        _members = [.. Enumerable.Range(0, members).Select(_ => new GrowthMember(fabric, members, budget))];
+        _members = [.. Enumerable.Range(0, growthCase.Members).Select(_ => new GrowthMember(fabric, growthCase))];
+        if (growthCase.Protocol == "pbft")
+            GrowthKeys.Give(_members, _schedule);
         ClientNetwork = fabric.AddMachine(static () => { });
         _schedule.RunFor(1_000_000);
         foreach (var member in _members)

@@ -28,19 +28,18 @@ internal sealed class GrowthMember : IFrontendFactory, IEventLog
     private readonly SimNetwork _network;
     private readonly SimDisk _disk;
     private readonly SimSeed _seed;
-    private readonly int _members;
-    private readonly long _budget;
+    private readonly GrowthCase _case;
     private Member? _member;
     private ClientResources? _resources;
     private long _wakeAt;
     private bool _hasInput;
 
-    public GrowthMember(SimFabric fabric, int members, long budget)
+    public GrowthMember(SimFabric fabric, GrowthCase growthCase)
     {
         _network = fabric.AddMachine(() => _hasInput = true);
         _disk = new SimDisk((ulong)_network.Number + 1);
         _seed = new SimSeed((ulong)_network.Number + 1);
-        (_members, _budget) = (members, budget);
+        _case = growthCase;
     }
 
     public Member Member => _member!;
@@ -55,8 +54,16 @@ internal sealed class GrowthMember : IFrontendFactory, IEventLog
 
     public long LongestTurn { get; set; }
 
+    /// <summary>Gets or sets the keys of a PBFT cluster.</summary>
+    public GrowthKeys? Keys { get; set; }
+
+    public string PeerAddress => SimFabric.AddressOf(_network.Number, PeerPort);
+
     /// <summary>Gets the warnings and errors that it has logged, which explain why a case has not finished.</summary>
     public List<string> Warnings { get; } = [];
+
+    /// <summary>Creates the data directory, as a member with a key must before its first start, and returns its id.</summary>
+    public ulong PrepareDirectory() => MemberStore.Prepare(_disk, Storage(), _seed);
 
     public void Start(Instant now)
     {
@@ -103,20 +110,28 @@ internal sealed class GrowthMember : IFrontendFactory, IEventLog
         new()
         {
             Self = Id,
-            Members = [.. Enumerable.Range(0, _members).Select(static m => (IdOf(m), SimFabric.AddressOf(m, PeerPort)))],
-            PeerAddress = SimFabric.AddressOf(_network.Number, PeerPort),
+            Members = [.. Enumerable.Range(0, _case.Members).Select(static m => (IdOf(m), SimFabric.AddressOf(m, PeerPort)))],
+            PeerAddress = PeerAddress,
             ClientAddress = Address,
-            TurnWork = _budget,
+            TurnWork = _case.Budget,
             WatchesPeers = true,
-            Storage = new StorageOptions
-            {
-                DataDirectory = "/data",
-                Self = Id,
-                Level = _members == 1 ? StorageLevel.Memory : StorageLevel.Disk,
-                MayResetDirectory = Membership.OthersAreAQuorum,
-                IsSoleVoter = Membership.IsAlone,
-            },
+            Protocol = GroupProtocol.Find(_case.Protocol, _case.Agreement)!,
+            Agreement = _case.Agreement,
+            Group = Keys?.Group,
+            Signatures = Keys?.SignaturesOf(this),
+            Storage = Storage(),
             Sessions = new SessionOptions { MaxTimeoutMillis = WireClient.LongTimeoutMillis, SweepMicros = 1_000_000 },
+        };
+
+    private StorageOptions Storage() =>
+        new()
+        {
+            DataDirectory = "/data",
+            Self = Id,
+            Level = _case.Members == 1 ? StorageLevel.Memory : StorageLevel.Disk,
+            Prepared = Keys is not null,
+            MayResetDirectory = Membership.OthersAreAQuorum,
+            IsSoleVoter = Membership.IsAlone,
         };
 
     void IEventLog.Log(LogEvent kind, Severity level, string text)

@@ -7,7 +7,7 @@ internal sealed class Trial(GrowthCase growthCase, int size)
 {
     public const string CustomKind = "store";
 
-    public GrowthCluster Cluster { get; } = new(growthCase.Members, growthCase.Budget);
+    public GrowthCluster Cluster { get; } = new(growthCase);
     public int N => size;
     public PrimitiveKind Kind => growthCase.Kind;
 
