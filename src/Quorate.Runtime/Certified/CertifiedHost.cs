@@ -26,9 +26,7 @@ internal sealed partial class CertifiedHost : ReplicaHost, IEntryTarget
     private readonly KeyedGroup _group;
     private readonly Queue<ProtocolMessage> _messagesToSelf = new(); // already signed, or needing no signature
     private readonly Queue<Action> _awaitingState = new(); // work that reads the state, and so waits while that is busy
-    private readonly int[] _unverified = new int[256]; // by member: messages awaiting verification
-    private readonly int[] _undecided = new int[256]; // by member: the decisions in those messages
-    private readonly (long Since, long Bytes)[] _forwarded = new (long, long)[256];
+    private readonly UnverifiedMessages _unverified;
     private readonly ByteWriter _commands = new(1024); // commands for the next envelope
     private readonly Queue<long> _sealed = new(); // when each unapplied envelope of this member was sealed
     private readonly ConditionalWeakTable<ProtocolMessage, SignWork> _signing = []; // kept while the message is referenced
@@ -36,11 +34,6 @@ internal sealed partial class CertifiedHost : ReplicaHost, IEntryTarget
     /// <summary>The maximum number of this member's envelopes in flight, and the time after which one no longer counts.</summary>
     private const int MaxSealed = 4;
     private const long LostMicros = Limits.PbftTimeoutMicros;
-
-    /// <summary>
-    /// The maximum number of one member's messages awaiting verification. The rest is dropped, and a correct member resends it (AA §4.3).
-    /// </summary>
-    private const int MaxUnverified = 4096;
 
     public CertifiedHost(
         PbftCore core,
@@ -68,7 +61,7 @@ internal sealed partial class CertifiedHost : ReplicaHost, IEntryTarget
             Ordered = OnOrdered,
             Answered = Answer,
         };
-        _work = new CertifiedWork(sessions);
+        (_work, _unverified) = (new(sessions), new(core.Options));
         ApplyTo(this);
     }
 
@@ -149,45 +142,8 @@ internal sealed partial class CertifiedHost : ReplicaHost, IEntryTarget
     {
         if (message is Status status)
             Receive(from, new Heard(status)); // liveness must not wait for signature verification
-        if (!_core.Needs(message) || (message is Request request && !MayForward(from, request)))
-            return;
-        ref int waiting = ref _unverified[from.Id.Value];
-        if (waiting >= MaxUnverified || (message is Decisions decisions && !MayCatchUp(from, decisions)))
-            return;
-        waiting++;
-        _signatures.Submit(new VerifyMessageWork(from, message, _domain));
-    }
-
-    /// <summary>
-    /// Limits each member to one window of unverified decisions. Otherwise a lagging member would repeat its request while it is still
-    /// verifying, each reply would delay the next, and it would never catch up.
-    /// </summary>
-    private bool MayCatchUp(in Sender from, Decisions message)
-    {
-        ref int waiting = ref _undecided[from.Id.Value];
-        if (waiting > 0 && waiting + message.Entries.Length > _core.Options.Window)
-            return false;
-        waiting += message.Entries.Length;
-        return true;
-    }
-
-    /// <summary>
-    /// Limits how many envelopes of other origins a member may forward. Forwarding is needed only when a primary ignores them (pbft.md §17
-    /// H8). Without a limit, replayed envelopes would be ordered again and fill their origin's queue.
-    /// </summary>
-    private bool MayForward(in Sender from, Request request)
-    {
-        long bytes = 0;
-        foreach (var e in request.Envelopes)
-            if (e.Origin != from.Directory)
-                bytes += e.Length;
-        if (bytes == 0)
-            return true;
-        ref var brought = ref _forwarded[from.Id.Value];
-        if (Now.Micros - brought.Since > _core.Options.TimeoutMicros / 4)
-            brought = (Now.Micros, 0);
-        brought.Bytes += bytes;
-        return brought.Bytes <= Math.Max(bytes, 4L * _core.Options.MaxBatchBytes);
+        if (_core.Needs(message) && _unverified.TryAdd(Now.Micros, from, message))
+            _signatures.Submit(new VerifyMessageWork(from, message, _domain));
     }
 
     /// <summary>Signs and sends a message. Messages to this member are signed too, and passed back to the core.</summary>
@@ -332,9 +288,7 @@ internal sealed partial class CertifiedHost : ReplicaHost, IEntryTarget
             switch (work)
             {
                 case VerifyMessageWork verified:
-                    _unverified[verified.From.Id.Value]--;
-                    if (verified.Message is Decisions decisions)
-                        _undecided[verified.From.Id.Value] -= decisions.Entries.Length;
+                    _unverified.Remove(verified.From, verified.Message);
                     if (verified.IsValid)
                         Receive(verified.From, verified.Message);
                     break;

@@ -31,7 +31,7 @@ internal sealed class CertifiedWork(SessionHost sessions)
     {
         var (meter, slices) = (sessions.Meter, sessions.Applier.Slices);
         slices.IsWithinSlot = false;
-        for (long began = meter.Total; _steps is not null && meter.Total - began <= meter.Share; )
+        for (long began = meter.Total; _steps is not null && meter.Total - began <= meter.Slice; )
         {
             if (sessions.IsBusy)
                 sessions.Continue();

@@ -14,7 +14,7 @@ internal static class TurnChecker
         long entryStep = WorkPerEntryByte * (long)entryBytes;
         Require("in a turn", meter.Spent, meter.Budget, entryStep + RestoredSliceWork + connections * Work.Connection);
         Require("on requests", meter.SpentOn(TurnActivity.Requests), meter.Share, entryStep);
-        Require("on applying", meter.SpentOn(TurnActivity.Applying), meter.Share, entryStep);
+        Require("on applying", meter.SpentOn(TurnActivity.Applying), meter.Share, meter.Share + meter.Slice + entryStep);
         Require("on preparing", meter.SpentOn(TurnActivity.Preparing), meter.Share, entryStep);
         Require("on watchers", meter.SpentOn(TurnActivity.Notifying), meter.Share, Work.Send + entryBytes);
 
