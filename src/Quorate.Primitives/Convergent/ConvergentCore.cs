@@ -159,9 +159,14 @@ internal sealed class ConvergentCore(long replica, ulong seed)
 
     private bool MergeChanges(byte from, ref ByteReader r)
     {
-        bool isValid = State.MergeAll(ref r);
-        if (Find(from) is null)
+        bool isValid = State.MergeSome(ref r, Limits.MessageWork);
+        if (Find(from) is not { } peer)
             OnPeerLost();
+        else if (!r.AtEnd)
+        {
+            peer.Sync.Hurry();
+            _wake = 0;
+        }
         return isValid;
     }
 

@@ -28,6 +28,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     private readonly List<Dot> _replaced = [];
     private readonly ByteWriter _value = new(256);
     private readonly ByteWriter _change = new(256);
+    private long _rewriteWork;
 
     public long Replica => replica;
 
@@ -169,10 +170,13 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         return share;
     }
 
-    /// <summary>Merges changes up to the end of the reader. Returns false if one is malformed.</summary>
-    public bool MergeAll(scoped ref ByteReader r)
+    /// <summary>
+    /// Merges changes up to the end of the reader, or until rewriting entries has taken the specified work. A small change can rewrite an
+    /// entry that is large only here. Returns false if a change is malformed.
+    /// </summary>
+    public bool MergeSome(scoped ref ByteReader r, long maxWork)
     {
-        while (!r.AtEnd)
+        for (long began = _rewriteWork; !r.AtEnd && _rewriteWork - began <= maxWork; )
             if (!Merge(ref r))
                 return false;
         return true;
@@ -318,7 +322,9 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
             added.Write(_value);
         if (IsCounter(key))
             DropReplacedShares();
-        Meter.Spend(2L * (_value.Length + (row == 0 ? 0 : _rows.Value(row).Length))); // both are hashed
+        long work = 2L * (_value.Length + (row == 0 ? 0 : _rows.Value(row).Length)); // both are hashed
+        Meter.Spend(work);
+        _rewriteWork += work;
         ulong before = row == 0 ? 0 : FingerprintOf(row);
         int leaf = row == 0 ? LeafOf(key) : RowStore.BucketOf(_rows[row].Hash);
         if (_value.Length == 0)

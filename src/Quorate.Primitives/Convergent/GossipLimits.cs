@@ -11,6 +11,9 @@ internal sealed record GossipLimits
     /// <summary>Gets the work of merging at which a page ends, and a request for one, because each is one step (turns.md §3).</summary>
     public long PageWork { get; init; } = 2_000_000;
 
+    /// <summary>Gets the work after which a replica ignores the rest of a message, and pulls it instead.</summary>
+    public long MessageWork { get; init; } = 8_000_000;
+
     /// <summary>Gets the bytes of a causal context in one message. The rest is left out, which is always safe.</summary>
     public int ContextBytes { get; init; } = 128 * 1024;
 

@@ -104,7 +104,7 @@ internal sealed class PageRequest(PagePosition from)
     }
 
     /// <summary>Merges the answer into the state of the replica that asked. Returns false if it is malformed.</summary>
-    public bool Apply(ConvergentState state, scoped ref ByteReader r, out int leavesDone, out PagePosition next)
+    public bool Apply(ConvergentState state, GossipLimits limits, scoped ref ByteReader r, out int leavesDone, out PagePosition next)
     {
         var changes = new ByteReader(r.Sized());
         leavesDone = r.Int32();
@@ -115,9 +115,14 @@ internal sealed class PageRequest(PagePosition from)
             || (uint)leavesDone > _leaves.Count
             || marks.Length != _held.Count
             || next.Key.Length > ConvergentState.MaxKeyBytes
-            || !state.MergeAll(ref changes)
+            || !state.MergeSome(ref changes, limits.MessageWork)
         )
             return false;
+        if (!changes.AtEnd)
+        {
+            (leavesDone, next) = (0, from); // the next request names what was merged, and gets the rest
+            return true;
+        }
         var removed = new HashSet<Dot>();
         for (int i = 0; i < marks.Length; i++)
             if (marks[i] != 0)

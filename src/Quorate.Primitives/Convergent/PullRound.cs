@@ -170,7 +170,7 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
 
     private bool ReadPage(ref ByteReader r)
     {
-        if (!_page!.Apply(State, ref r, out int leavesDone, out _from))
+        if (!_page!.Apply(State, Core.Limits, ref r, out int leavesDone, out _from))
             return false;
         for (int i = _askedLeaves.Count - 1; i >= leavesDone; i--)
             _leaves.Push(_askedLeaves[i]);

@@ -48,6 +48,8 @@ internal sealed class ConvergentWorld
                 ContextBytes = 32 << (int)_random.Below(6),
                 QueueBytes = 4_096 << (int)_random.Below(3),
                 EntryBytes = 1_024 << (int)_random.Below(3),
+                PageWork = seed % 3 == 0 ? 4_096 : GossipLimits.Default.PageWork,
+                MessageWork = seed % 2 == 1 ? 256 : GossipLimits.Default.MessageWork,
             };
         double legacy = _random.Chance(0.3) ? 0.5 : 0;
         for (byte i = 1; i <= nodes; i++)

@@ -1,3 +1,4 @@
+using Quorate.Primitives.Convergent;
 using Quorate.Typed.Gossip;
 using static Quorate.Growth.Tests.Harness.GrowthCase;
 using static Quorate.Growth.Tests.Harness.Trial;
@@ -27,6 +28,10 @@ internal static class GossipCases
             Replicas("gossip member returns", "entries of one group", static t => Return(t, groups: 1, entries: 20 * t.N)),
             Replicas("gossip member returns", "groups x entries", static t => Return(t, groups: t.N / 20, entries: t.N)),
             Replicas("gossip removals", "entries x their size", RemoveLarge),
+            Replicas("gossip writes", "small writes x the size of a concurrent value", RaceLargeValue) with
+            {
+                StepRows = static _ => 8_000,
+            },
         ];
 
     /// <summary>A step merges one page.</summary>
@@ -61,8 +66,24 @@ internal static class GossipCases
         });
     }
 
+    private static void RaceLargeValue(Trial t)
+    {
+        var small = Connect(t, 1)[0];
+        var large = t.Prepare(1, _ => new GossipClient(t.Cluster, t.Cluster.Follower, Group))[0];
+        t.Measure(t.N, () =>
+        {
+            large.Request(GossipFrame.Write, Map, "p", "k", new byte[1_000 * t.N], false, 0);
+            t.Each(_ => Write(small, "p", "k"));
+            t.Cluster.AwaitResponses();
+            t.Cluster.Until(() => t.Cluster.Members.Select(static m => StateOf(m, Group)!.Tree.Sum).Distinct().Count() == 1);
+        });
+    }
+
+    private static ConvergentState? StateOf(GrowthMember member, string group) =>
+        (member.Member.Groups?.Gossip as GossipGroups)?.Find(group)?.State;
+
     private static void AwaitEntries(Trial t, GrowthMember member, List<string> groups, int entries) =>
-        t.Cluster.Until(() => groups.TrueForAll(g => (member.Member.Groups?.Gossip as GossipGroups)?.Find(g)?.State.Count == entries));
+        t.Cluster.Until(() => groups.TrueForAll(g => StateOf(member, g)?.Count == entries));
 
     private static List<GossipClient> Connect(Trial t, int count)
     {
