@@ -185,6 +185,7 @@ internal sealed class LongRead : LongAnswer
                 long held = list.HeldBytes;
                 list.Removed(change.Child);
                 _keptBytes += list.HeldBytes - held;
+                left -= change.Child.Text.Length;
             }
         }
         return _seen?.Next is null;

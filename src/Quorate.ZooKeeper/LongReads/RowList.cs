@@ -14,7 +14,10 @@ internal sealed class RowList(DataTree tree)
         KeptRowBytes = 64;
 
     private readonly RowSet _taken = new();
-    private readonly Dictionary<int, byte[]> _gone = [];
+
+    /// <summary>The offsets of deleted rows in <see cref="_goneTexts"/>. References would make the garbage collector visit all of them.</summary>
+    private readonly Dictionary<int, int> _gone = [];
+    private readonly ByteWriter _goneTexts = new();
     private readonly ByteWriter _path = new();
     private int[] _rows = [],
         _merged = [];
@@ -119,7 +122,8 @@ internal sealed class RowList(DataTree tree)
             _sorted &= Parent == 0;
             Append(removed.Row, removed.Text.Length);
         }
-        _gone[removed.Row] = removed.Text;
+        _gone[removed.Row] = _goneTexts.Length;
+        _goneTexts.Sized(removed.Text);
         _goneBytes += removed.Text.Length + KeptRowBytes;
     }
 
@@ -128,6 +132,8 @@ internal sealed class RowList(DataTree tree)
     {
         _taken.Clear();
         _gone.Clear();
+        _gone.TrimExcess();
+        _goneTexts.Release();
         _goneBytes = 0;
         _next = Count = 0;
         if (_rows.Length > 64 * 1024)
@@ -151,8 +157,8 @@ internal sealed class RowList(DataTree tree)
     /// <summary>Returns a row's name or path. A path is valid until the next call.</summary>
     private ReadOnlySpan<byte> TextOf(int row)
     {
-        if (_gone.Count > 0 && _gone.TryGetValue(row, out byte[]? gone))
-            return gone;
+        if (_gone.Count > 0 && _gone.TryGetValue(row, out int offset))
+            return new ByteReader(_goneTexts.Written[offset..]).Sized();
         if (Parent != 0)
             return tree.Name(row);
         _path.Clear();
