@@ -135,6 +135,26 @@ public class SessionPrepareTests
         }
     }
 
+    /// <summary>A quorum certifies these bytes, so all releases must write the same.</summary>
+    [Fact]
+    public void The_sorted_encoding_has_the_order_of_signed_ids_and_is_read_in_steps()
+    {
+        foreach (byte member in (byte[])[2, 200, 0, 1, 255])
+            _table.Add(member, 4000, 0, default, [new SessionLock(1, member)]);
+        _table.Revoke(_table.Sessions[0]);
+        long[] ids = [.. _table.Sessions.Select(static s => s.Id).Order()];
+        var bytes = new ByteWriter();
+
+        Assert.Equal([.. ids, .. ids], _table.WriteSorted(bytes).Select(static s => s.Id));
+
+        var other = new SessionTable();
+        int steps = 0;
+        for (int read = 0; read < bytes.Length; steps++)
+            Assert.True(other.ReadSome(bytes.Written, ref read, max: 1));
+        Assert.Equal((9, _table.Digest), (steps, other.Digest));
+        Assert.All(_table.Sessions, s => Assert.Equal(s.Locks, other.Find(s.Id)!.Locks));
+    }
+
     [Fact]
     public void The_table_survives_encoding()
     {

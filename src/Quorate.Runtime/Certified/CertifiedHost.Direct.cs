@@ -34,8 +34,9 @@ internal sealed partial class CertifiedHost
 
     internal void Forget(DirectConnection connection)
     {
-        foreach (ulong client in _askers.Where(a => a.Value.Connection == connection).Select(a => a.Key).ToArray())
-            _askers.Remove(client);
+        foreach (ulong client in connection.Clients)
+            if (_askers.GetValueOrDefault(client).Connection == connection)
+                _askers.Remove(client);
     }
 
     private void OnAsked(VerifyRequestsWork work)
@@ -66,6 +67,7 @@ internal sealed partial class CertifiedHost
                 Mutants.Swap(Mutant.PbftAnswersWhoAskedLast, ref isFirst, true);
                 if (isFirst)
                     _askers[envelope.Origin] = new Asker(work.From, asked.Sequence, request.InFull);
+                work.From.Clients.Add(envelope.Origin);
             }
             else if (asked.Sequence == known.Sequence) // a retry is not ordered again (C99 §4.1)
                 Answer(work.From, request.InFull, envelope.Origin, known.Sequence, _state.Clients.Again(known, asked));

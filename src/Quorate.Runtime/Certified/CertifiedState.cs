@@ -22,6 +22,8 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, 
         sessions.Meter
     );
     private readonly ByteWriter _part = new(4096);
+    private readonly ByteWriter _sessionsPart = new(4096);
+    private long _sessionsPartSlot = -1;
     private readonly byte[]?[] _frozenOwn = new byte[OwnParts][];
     private MembershipTable _table = new(Voters.Initial(ClusterConfiguration.None), options.CheckpointEvery, options.Window);
     private long _bytes; // of the batches since the latest snapshot position
@@ -131,11 +133,21 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, 
         return begins;
     }
 
-    /// <summary>Returns the steps after which <see cref="Digests"/> has no bucket left to hash.</summary>
+    /// <summary>Returns the steps after which <see cref="Digests"/> has no bucket left to hash, and no session to encode.</summary>
     public IEnumerable<Pause> HashChanges()
     {
         while (_tree.HashSome())
             yield return Pause.BetweenSlots;
+        if (_sessionsPartSlot == sessions.AppliedIndex)
+            yield break;
+        _sessionsPartSlot = -1;
+        _sessionsPart.Clear();
+        foreach (var _ in sessions.Table.WriteSorted(_sessionsPart))
+        {
+            sessions.Meter.Spend(Work.Change);
+            yield return Pause.BetweenSlots;
+        }
+        _sessionsPartSlot = sessions.AppliedIndex;
     }
 
     public Digest[] Digests()
@@ -157,10 +169,14 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, 
 
     private ReadOnlySpan<byte> OwnPart(int part)
     {
-        _part.Clear();
         if (part == 1)
-            sessions.Table.WriteTo(_part, sorted: true);
-        else if (part == 2)
+        {
+            _ = HashChanges().Count(); // the host has already run these steps
+            sessions.Meter.Spend(_sessionsPart.Length);
+            return _sessionsPart.Written;
+        }
+        _part.Clear();
+        if (part == 2)
             Clients.Write(_part);
         else
         {
@@ -170,6 +186,7 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, 
             _part.Sized(sessions.Configuration.Encode());
             _table.Write(_part);
         }
+        sessions.Meter.Spend(_part.Length);
         return _part.Written;
     }
 
@@ -214,7 +231,6 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, 
 
     // ---- Restoring
 
-    private byte[] _restoredPosition = [];
     private int _restoredParts;
     private Digest[] _restoredDigests = [];
 
@@ -222,20 +238,22 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, 
 
     void IRestorable.BeginRestore()
     {
-        _restoredParts = 0;
+        (_restoredParts, _restoredDigests, _sessionsPartSlot) = (0, new Digest[PartCount], -1);
         sessions.Machine.BeginRestore();
     }
 
     bool IRestorable.RestoreSome(ReadOnlySpan<byte> slice, ref int taken, ref ConfigurationAt? configuration)
     {
+        if (_restoredParts < OwnParts && taken == 0)
+            _restoredDigests[_restoredParts] = Digest.Of(slice);
         bool isValid = _restoredParts switch
         {
             0 => RestorePosition(slice, ref configuration),
-            1 => sessions.Table.ReadFrom(slice),
+            1 => sessions.Table.ReadSome(slice, ref taken, StateSnapshots.SessionsPerStep),
             2 => Clients.Restore(slice),
             _ => _tree.RestoreSome(slice, ref taken),
         };
-        if (_restoredParts < OwnParts)
+        if (_restoredParts is 0 or 2)
             taken = slice.Length;
         _restoredParts += taken == slice.Length ? 1 : 0;
         return isValid;
@@ -247,8 +265,7 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, 
     {
         if (_restoredParts != PartCount || !sessions.Machine.EndRestore())
             return false;
-        _restoredDigests = Digests();
-        _restoredDigests[0] = Digest.Of(_restoredPosition); // the sessions still have the old position
+        _tree.Update().CopyTo(_restoredDigests.AsSpan(OwnParts));
         return true;
     }
 
@@ -257,7 +274,6 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options, 
 
     private bool RestorePosition(ReadOnlySpan<byte> part, ref ConfigurationAt? configuration)
     {
-        _restoredPosition = part.ToArray();
         var r = new ByteReader(part);
         r.Bytes(sizeof(long) + sizeof(ulong)); // the index and the term, which the digest covers
         long since = r.Int64();

@@ -18,6 +18,9 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
     private int _unverified;
     private int _looked;
 
+    /// <summary>Gets the clients whose requests it has carried.</summary>
+    public SortedSet<ulong> Clients { get; } = [];
+
     public void OnConnected(Connection _) { }
 
     public int OnBytes(Connection _, ReadOnlySpan<byte> bytes)

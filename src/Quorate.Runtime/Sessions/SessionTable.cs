@@ -292,11 +292,38 @@ internal sealed class SessionTable
         }
     }
 
-    /// <summary>
-    /// Writes the whole table into the first slice of a snapshot (storage.md §4.1). With <paramref name="sorted"/>, equal tables produce
-    /// equal bytes.
-    /// </summary>
-    public void WriteTo(ByteWriter w, bool sorted = false)
+    /// <summary>Writes the whole table into the first slice of a snapshot (storage.md §4.1).</summary>
+    public void WriteTo(ByteWriter w) => _ = WriteInSteps(w, _sessions).Count();
+
+    /// <summary>Writes the table so that equal tables produce equal bytes, and yields after each session. It must not change meanwhile.</summary>
+    public IEnumerable<Session> WriteSorted(ByteWriter w) => WriteInSteps(w, BySignedId);
+
+    private IEnumerable<Session> BySignedId => From(long.MinValue).Concat(From(0).TakeWhile(static s => s.Id >= 0));
+
+    private IEnumerable<Session> WriteInSteps(ByteWriter w, IEnumerable<Session> sessions)
+    {
+        WriteHeader(w);
+        foreach (var s in sessions)
+        {
+            Write(s, w.Take(SessionBytes));
+            yield return s;
+        }
+        // Under a trusted leader the rest is omitted unless a session is revoked, which keeps the original format of the table.
+        if (Settings.Length + _proposedSettings.Count + _revoked.Count == 0)
+            yield break;
+        WriteOrdered(w);
+        foreach (var s in WriteLocks(w))
+            yield return s;
+        Claims.WriteTo(w);
+#if MUTANTS
+        if (Mutants.On(Mutant.RevokedNotInSnapshot))
+            yield break;
+#endif
+        foreach (long session in _revoked)
+            w.Int64(session);
+    }
+
+    private void WriteHeader(ByteWriter w)
     {
         w.UInt64(OpenedTerm);
         w.UInt32(Epoch);
@@ -314,19 +341,8 @@ internal sealed class SessionTable
         }
         w.Byte(0);
         w.Int32(_sessions.Count);
-        foreach (var s in sorted ? _sessions.OrderBy(static s => s.Id) : (IEnumerable<Session>)_sessions)
-            Write(s, w.Take(SessionBytes));
-        if (Settings.Length + _proposedSettings.Count + _revoked.Count > 0)
-            WriteOrdered(w);
-#if MUTANTS
-        if (Mutants.On(Mutant.RevokedNotInSnapshot))
-            return;
-#endif
-        foreach (long session in _revoked)
-            w.Int64(session);
     }
 
-    // Under a trusted leader this part is omitted unless a session is revoked, which keeps the original format of the table.
     private void WriteOrdered(ByteWriter w)
     {
         w.Sized(Settings);
@@ -338,16 +354,16 @@ internal sealed class SessionTable
             w.Byte(member);
             w.Sized(proposed);
         }
-        WriteLocks(w);
-        Claims.WriteTo(w);
     }
 
-    private void WriteLocks(ByteWriter w)
+    private IEnumerable<Session> WriteLocks(ByteWriter w)
     {
-        var locked = _sessions.Where(static s => s.Locks.Length > 0).OrderBy(static s => s.Id).ToArray();
-        w.Int32(locked.Length);
-        foreach (var s in locked)
+        int countAt = w.Length;
+        int count = 0;
+        w.Int32(0);
+        foreach (var s in _sessions.Exists(static s => s.Locks.Length > 0) ? BySignedId.Where(static s => s.Locks.Length > 0) : [])
         {
+            w.PatchInt32(countAt, ++count);
             w.Int64(s.Id);
             w.Int32(s.Locks.Length);
             foreach (var l in s.Locks)
@@ -355,12 +371,13 @@ internal sealed class SessionTable
                 w.Byte(l.Member);
                 BinaryPrimitives.WriteUInt128LittleEndian(w.Take(16), l.Lock);
             }
+            yield return s;
         }
     }
 
-    private void ReadLocks(ref ByteReader r)
+    private void ReadLocks(ref ByteReader r, int max)
     {
-        for (int left = r.Count(12); left > 0; left--)
+        for (; _locksToRead > 0 && max > 0; _locksToRead--, max--)
         {
             var session = Find(r.Int64());
             var locks = new SessionLock[r.Count(17)];
@@ -380,7 +397,11 @@ internal sealed class SessionTable
         Votes.ReadFrom(ref r);
         for (int left = r.Count(5); left > 0; left--)
             _proposedSettings[r.Byte()] = r.Sized().ToArray();
-        ReadLocks(ref r);
+        _locksToRead = r.Count(12);
+    }
+
+    private void ReadLast(ref ByteReader r)
+    {
         Claims.ReadFrom(ref r);
         while (r.Ok && !r.AtEnd)
         {
@@ -411,6 +432,7 @@ internal sealed class SessionTable
     }
 
     private int _toRead; // sessions left to read in a restore
+    private int? _locksToRead; // sessions whose locks are left, once that part has begun
 
     /// <summary>
     /// Replaces the table's contents in steps of a limited number of sessions. <paramref name="read"/> starts at 0 and reaches the length
@@ -440,10 +462,13 @@ internal sealed class SessionTable
             );
         }
         _toRead -= count;
-        if (_toRead == 0 && r.Ok && !r.AtEnd)
+        if (_toRead == 0 && _locksToRead is null && r.Ok && !r.AtEnd)
             ReadOrdered(ref r);
+        ReadLocks(ref r, max);
+        if (_locksToRead == 0)
+            ReadLast(ref r);
         read = bytes.Length - r.Remaining;
-        return r.Ok && (_toRead > 0 || r.AtEnd);
+        return r.Ok && (_toRead > 0 || _locksToRead > 0) != r.AtEnd;
     }
 
     private void BeginRead(ref ByteReader r)
@@ -467,7 +492,7 @@ internal sealed class SessionTable
         for (byte m = r.Byte(); m != 0 && r.Ok; m = r.Byte())
             Advance(m, new StreamPosition(r.UInt64(), r.UInt64(), r.Int64()));
         _fingerprintSum = 0;
-        _toRead = r.Count(SessionBytes);
+        (_toRead, _locksToRead) = (r.Count(SessionBytes), null);
         _byId.EnsureCapacity(_toRead);
         _sessions.EnsureCapacity(_toRead);
     }

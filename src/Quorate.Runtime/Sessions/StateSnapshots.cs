@@ -10,7 +10,7 @@ internal static class StateSnapshots
     public const byte MachineSlice = 2;
 
     /// <summary>The sessions, or the bytes of the machine, that one step of a restore reads. Either takes about a millisecond.</summary>
-    private const int SessionsPerStep = 2_000,
+    public const int SessionsPerStep = 2_000,
         BytesPerStep = 128 * 1024;
 
     public static ulong DigestOf(SessionHost sessions) => unchecked(sessions.Table.Digest + sessions.Machine.Digest);

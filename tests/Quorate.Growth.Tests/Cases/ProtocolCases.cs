@@ -9,6 +9,8 @@ internal static class ProtocolCases
 {
     private const int CheckpointEvery = 16;
 
+    private static readonly AgreementOptions s_earlySnapshots = new() { SnapshotBytes = 64 * 1024, TrailingBytes = 0 };
+
     private static readonly string[] s_protocols = ["zab", "multi-paxos", "totem", "pbft"];
 
     private static readonly string[] s_subjects = ["sessions expire", "session closes", "stored values", "map is followed", "sweep"];
@@ -17,7 +19,12 @@ internal static class ProtocolCases
         [
             .. s_protocols.SelectMany(static protocol => MassEvents.Select(c => Under(protocol, c))),
             Certified("checkpoint", "znodes x changed znodes", Checkpoint, new()),
-            Certified("catching up", "znodes x their size", CatchUp, new() { SnapshotBytes = 64 * 1024, TrailingBytes = 0 }),
+            Certified("catching up", "znodes x their size", static t => CatchUp(t, CreateNodes), s_earlySnapshots),
+            Certified("catching up", "sessions", static t => CatchUp(t, OpenSessions), s_earlySnapshots) with
+            {
+                Size = 3_000,
+                StepRows = static _ => 1_500, // 2,000 sessions are read in a step, and their encoding is hashed and copied in one
+            },
         ];
 
     private static IEnumerable<GrowthCase> MassEvents =>
@@ -58,11 +65,17 @@ internal static class ProtocolCases
         });
     }
 
-    private static void CatchUp(Trial t)
+    private static void OpenSessions(Trial t)
+    {
+        CreateParent(t);
+        t.ZooKeeperClients(t.N).ForEach(static client => client.Drop());
+    }
+
+    private static void CatchUp(Trial t, Action<Trial> fill)
     {
         var stopped = t.Cluster.Follower;
         stopped.Kill();
-        CreateNodes(t);
+        fill(t);
         t.Prepare(2 * t.N, _ => t.ZooKeeper.Request(OpCode.SetData, Parent, new byte[1_000], AnyVersion));
         PassCheckpoints(t, 4);
         t.Measure(t.N, () => t.Cluster.Start(stopped));
