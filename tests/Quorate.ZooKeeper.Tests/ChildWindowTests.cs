@@ -50,6 +50,22 @@ public sealed class ChildWindowTests
     }
 
     [Fact]
+    public void A_window_that_is_too_expensive_to_keep_current_is_scanned_again()
+    {
+        var windows = new ChildWindows(_server.Tree);
+        var query = new ChildQuery("/p"u8.ToArray(), [], []);
+        var window = windows.TryRead(query, 1, 1);
+        byte[] path = Encoding.UTF8.GetBytes("/p/" + new string('x', 1024 * 1024));
+
+        for (int i = 0; i < 8; i++)
+            windows.Event(Primitives.Tree.TreeEvent.Deleted, path);
+        Assert.Same(window, windows.TryRead(query, 1, 2));
+
+        windows.Event(Primitives.Tree.TreeEvent.Deleted, path);
+        Assert.NotSame(window, windows.TryRead(query, 1, 3));
+    }
+
+    [Fact]
     public void Polls_share_one_scan_until_deletions_leave_less_than_a_page()
     {
         for (int i = 0; i < ChildWindow.MaxNames; i++)

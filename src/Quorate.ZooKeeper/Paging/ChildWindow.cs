@@ -64,7 +64,7 @@ internal sealed class ChildWindow
         for (; row != 0 && budget > 0; row = _tree.NextSibling(row))
         {
             var name = _tree.Name(row);
-            budget -= name.Length + (Add(name) ? KeepCost : VisitCost);
+            budget -= Update(name, exists: true);
         }
         MoveTo(row);
         return row == 0;
@@ -77,7 +77,10 @@ internal sealed class ChildWindow
             MoveTo(_tree.NextSibling(row));
     }
 
-    public bool Add(ReadOnlySpan<byte> name)
+    /// <summary>Adds or removes a name, and returns the budget that this has consumed.</summary>
+    public int Update(ReadOnlySpan<byte> name, bool exists) => name.Length + ((exists ? Add(name) : Remove(name)) ? KeepCost : VisitCost);
+
+    private bool Add(ReadOnlySpan<byte> name)
     {
         if (!Covers(name) || IndexOf(name) is not (< 0 and var place))
             return false;
@@ -91,10 +94,12 @@ internal sealed class ChildWindow
         return true;
     }
 
-    public void Remove(ReadOnlySpan<byte> name)
+    private bool Remove(ReadOnlySpan<byte> name)
     {
-        if (Covers(name) && IndexOf(name) is >= 0 and var place)
-            RemoveAt(place);
+        if (!Covers(name) || IndexOf(name) is not (>= 0 and var place))
+            return false;
+        RemoveAt(place);
+        return true;
     }
 
     private bool Covers(ReadOnlySpan<byte> name) =>

@@ -14,10 +14,18 @@ internal sealed class ChildWindows(DataTree tree)
     /// <summary>The budget of all scans in one turn, which suffices for about 13,000 children with short names.</summary>
     private const long BudgetPerTurn = 1024 * 1024;
 
+    /// <summary>
+    /// The budget for keeping all windows current in one turn. Beyond it, a window is dropped, and its next reader scans again. The meter
+    /// must not count this work, because a replay does not have the windows.
+    /// </summary>
+    private const long EventBudgetPerTurn = 8 * BudgetPerTurn;
+
     /// <summary>The windows, from the least to the most recently used.</summary>
     private readonly List<ChildWindow> _windows = [];
     private long _turn = -1,
-        _budget;
+        _budget,
+        _eventTurn = -1,
+        _eventBudget;
 
     public int Count => _windows.Count;
 
@@ -44,14 +52,16 @@ internal sealed class ChildWindows(DataTree tree)
         if (_windows.Count == 0 || type is not (TreeEvent.Created or TreeEvent.Deleted))
             return;
         var parent = TreePaths.EventParent(path);
-        foreach (var window in _windows)
+        if (_eventTurn != tree.Meter.Turn)
+            (_eventTurn, _eventBudget) = (tree.Meter.Turn, EventBudgetPerTurn);
+        for (int i = _windows.Count - 1; i >= 0; i--)
         {
-            if (!parent.SequenceEqual(window.Query.Parent))
+            if (!parent.SequenceEqual(_windows[i].Query.Parent))
                 continue;
-            if (type == TreeEvent.Created)
-                window.Add(TreePaths.Name(path));
+            if (_eventBudget < 0)
+                _windows.RemoveAt(i);
             else
-                window.Remove(TreePaths.Name(path));
+                _eventBudget -= _windows[i].Update(TreePaths.Name(path), exists: type == TreeEvent.Created);
         }
     }
 
