@@ -23,6 +23,9 @@ internal sealed class ConnectionFollows
     /// <summary>Null while no follow is late.</summary>
     private LateFollows? _late;
 
+    /// <summary>Whether follows may still be in an index that has stopped. They must join the late ones before any reply is sent.</summary>
+    private bool _hasStoppedFollows;
+
     /// <summary>Whether the client has shown that it knows progress and branch frames.</summary>
     private bool _acceptsProgress;
 
@@ -257,6 +260,27 @@ internal sealed class ConnectionFollows
         _client.ScheduleCatchUp();
     }
 
+    public void OnIndexStopped()
+    {
+        _client.Shares.Meter.Spend(Work.Visit);
+        _hasStoppedFollows = true;
+        _late ??= new(_client, this);
+        _client.ScheduleCatchUp();
+    }
+
+    private void TakeStoppedFollows()
+    {
+        _hasStoppedFollows = false;
+        _client.Shares.Meter.Spend((long)Work.Lookup * _follows.Count);
+        foreach (var follow in _follows.Values)
+        {
+            if (follow.Index?.StoppedAt is not { } position)
+                continue;
+            (follow.Index, follow.ListIndex) = (null, -1);
+            _late!.Add(follow, follow.Range.Held >= 0 ? follow.Range.Held : position);
+        }
+    }
+
     /// <summary>Takes the last frame out of the output if it would overtake changes that it reflects (watches.md §1).</summary>
     /// <returns><see langword="false"/> if the frame may be sent now.</returns>
     public bool TryHoldReply(int start)
@@ -275,6 +299,8 @@ internal sealed class ConnectionFollows
     {
         if (!_client.Sessions.IsApplying)
             _feed.CompleteVersion();
+        if (_hasStoppedFollows)
+            TakeStoppedFollows();
         if (_late?.Continue() == true)
             _late = null;
     }

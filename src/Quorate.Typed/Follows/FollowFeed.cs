@@ -5,6 +5,9 @@ namespace Quorate.Typed;
 /// <summary>Delivers the changes of one partition, while they are applied, to the follows that are not late.</summary>
 internal sealed class FollowFeed
 {
+    /// <summary>The work of making the follows of one range late.</summary>
+    private const int RangeWork = Work.Change / 2;
+
     private readonly ChangeHistory _history;
     private readonly TurnMeter _meter;
 
@@ -12,13 +15,13 @@ internal sealed class FollowFeed
     {
         (_history, _meter) = (history, meter);
         Live = new FollowIndex(meter, Deliver);
-        history.BeforeVersion = Live.CompleteVersion;
+        history.BeforeVersion = CompleteVersion;
     }
 
     public RecentChanges Recent => _history.Recent;
 
     /// <summary>Gets the follows that are confirmed and not late.</summary>
-    public FollowIndex Live { get; }
+    public FollowIndex Live { get; private set; }
 
     public int Count { get; private set; }
 
@@ -34,7 +37,19 @@ internal sealed class FollowFeed
         follow.IsRemoved = true;
         Count--;
         _history.RemoveFollow(follow.History);
-        follow.Index?.Remove(follow);
+        if (follow.Index is { StoppedAt: null } index)
+            index.Remove(follow);
+    }
+
+    /// <summary>Passes a change to the live follows.</summary>
+    /// <returns><see langword="false"/> if it affects too many ranges for one step. All follows of the partition are then late.</returns>
+    public bool TryPass(in RowChange change)
+    {
+        Live.Pass(change, Math.Max(1, _meter.Share / RangeWork));
+        if (Live.StoppedAt is null)
+            return true;
+        Live = new FollowIndex(_meter, Deliver);
+        return false;
     }
 
     /// <summary>Ends the version that was applied last. Afterward every follow has received all of it, or is late.</summary>

@@ -30,6 +30,9 @@ internal sealed class FollowIndex
         public readonly RangeTree Ranges = new();
     }
 
+    /// <summary>Gets the position of the change that affected too many ranges. Its follows lack that change and all later ones.</summary>
+    public long? StoppedAt { get; private set; }
+
     public bool IsEmpty => _primitives.Count == 0;
 
     /// <summary>Lets changes find a follow. An index that still has it must not be used again.</summary>
@@ -73,11 +76,17 @@ internal sealed class FollowIndex
     }
 
     /// <summary>Holds a change back in each of its ranges, and delivers the one that they held before.</summary>
-    public void Pass(in RowChange change)
+    /// <param name="maxRanges">The number of ranges of a version beyond which the index stops, and must get no further change.</param>
+    public void Pass(in RowChange change, long maxRanges = long.MaxValue)
     {
         if (IsEmpty || change.Position is not { } position)
             return;
-        Find(change);
+        Find(change, maxRanges);
+        if (Math.Max(_found.Count, _held.Count) > maxRanges)
+        {
+            StoppedAt = position;
+            return;
+        }
         foreach (var range in _found)
         {
             if (range.Held >= 0)
@@ -110,7 +119,7 @@ internal sealed class FollowIndex
         return first;
     }
 
-    private void Find(in RowChange change)
+    private void Find(in RowChange change, long max)
     {
         _found.Clear();
         _scope.Clear();
@@ -122,7 +131,7 @@ internal sealed class FollowIndex
         if (primitive.Keys.Count > 0 && primitive.Keys.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(change.Key, out var row))
             _found.Add(row);
         long visited = primitive.Ranges.Visited;
-        primitive.Ranges.FindContaining(change.Key, _found);
+        primitive.Ranges.FindContaining(change.Key, _found, max);
         _meter.Spend(Work.Visit * (primitive.Ranges.Visited - visited));
     }
 }

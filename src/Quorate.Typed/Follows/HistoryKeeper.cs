@@ -125,6 +125,8 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
             client.SendProgress();
     }
 
+    public void OnIndexStopped() => _clients.ForEach(static client => client.OnIndexStopped());
+
     private void CheckLevel(long now)
     {
         bool isReached = cluster.Rules.Level >= Since.WatchInterests;

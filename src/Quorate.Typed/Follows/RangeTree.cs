@@ -19,7 +19,7 @@ internal sealed class RangeTree
 
     public int Count { get; private set; }
 
-    /// <summary>Gets the number of nodes that <see cref="FindContaining(ReadOnlySpan{byte}, List{FollowedRange})"/> has visited.</summary>
+    /// <summary>Gets the number of nodes that searches have visited.</summary>
     public long Visited { get; private set; }
 
     /// <summary>Returns the range that has the same start and end, or <see langword="null"/>.</summary>
@@ -45,15 +45,17 @@ internal sealed class RangeTree
         Count = Count - 1;
     }
 
-    public void FindContaining(ReadOnlySpan<byte> key, List<FollowedRange> into) => FindContaining(_root, key, into);
+    /// <summary>Adds the ranges that contain a key, and stops when the list is longer than <paramref name="max"/>.</summary>
+    public void FindContaining(ReadOnlySpan<byte> key, List<FollowedRange> into, long max = long.MaxValue) =>
+        FindContaining(_root, key, into, max);
 
-    private void FindContaining(Node? node, ReadOnlySpan<byte> key, List<FollowedRange> into)
+    private void FindContaining(Node? node, ReadOnlySpan<byte> key, List<FollowedRange> into, long max)
     {
         for (; node is not null && (node.HighestEnd.Length == 0 || key.SequenceCompareTo(node.HighestEnd) < 0); node = node.Right)
         {
             Visited++;
-            FindContaining(node.Left, key, into);
-            if (key.SequenceCompareTo(node.Range.From) < 0)
+            FindContaining(node.Left, key, into, max);
+            if (into.Count > max || key.SequenceCompareTo(node.Range.From) < 0)
                 return;
             if (node.Range.Contains(key))
                 into.Add(node.Range);

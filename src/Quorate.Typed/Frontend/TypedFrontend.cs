@@ -91,7 +91,8 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     public void Changed(in RowChange change)
     {
         Watches.Notify(change);
-        Feed.Live.Pass(change);
+        if (!Feed.TryPass(change))
+            HistoryKeeper.OnIndexStopped();
     }
 
     public bool IsCongested => Shares.Turns.IsCongested;

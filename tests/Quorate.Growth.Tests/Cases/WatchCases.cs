@@ -20,6 +20,7 @@ internal static class WatchCases
             new("map is followed", "watchers x single changes", FollowSingleChanges) { Size = 50 },
             new("rows are watched", "watchers x changes of one batch", WatchBatch) { Size = 40, StepRows = static n => n },
             new("watchers disconnect", "clients x watches and follows", Disconnect) { Size = 30 },
+            new("ranges overlap", "distinct ranges x one change", ChangeOverlapping) { Size = 2_000, StepRows = static _ => 100 },
         ];
 
     private static Call Watch(Trial t, int i) => t.Client.Watch(t.Kind, t.Name, Key(i));
@@ -61,6 +62,21 @@ internal static class WatchCases
             write();
             t.AwaitEvents(t.N, watchers);
         });
+
+    /// <summary>Each client is sent a change for all its ranges, and then for some.</summary>
+    private static void ChangeOverlapping(Trial t)
+    {
+        var clients = t.TypedClients(t.N / 100);
+        t.Prepare(i => clients[i / 100].Follow(Map, t.Name, Key(i), "z"));
+        t.Measure(t.N, () =>
+        {
+            Write(t, Data.Set("y"));
+            t.AwaitEvents(100, clients);
+        });
+        Write(t, Data.Set(Key(149)));
+        t.AwaitEvents(200, clients[0]);
+        t.AwaitEvents(150, clients[1]);
+    }
 
     private static void Disconnect(Trial t)
     {
