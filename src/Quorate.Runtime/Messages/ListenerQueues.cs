@@ -54,7 +54,7 @@ internal sealed class ListenerQueues(Messenger messenger, Action<QueuedMessage> 
     public void Flush(Listener listener)
     {
         messenger.Meter.Spend(Work.Lookup);
-        if (listener.IsGone)
+        if (listener.IsGone || listener.Client.IsGone)
             return;
         long before = listener.Bytes;
         listener.TryFlush(messenger);

@@ -14,6 +14,9 @@ internal sealed partial class Messenger
     /// <summary>The number of members to try, because a listener may just have left.</summary>
     private const int MaxTries = 8;
 
+    /// <summary>The work of removing a request from its sorted tables.</summary>
+    private const int RequestWork = 4 * Work.Change;
+
     private readonly SortedDictionary<ulong, UnicastRequest> _unicasts = [];
     private readonly SortedDictionary<ulong, PendingReply> _pendingReplies = [];
     private readonly SortedSet<(long Until, ulong Number)> _deadlines = [];
@@ -69,8 +72,8 @@ internal sealed partial class Messenger
         var r = new ByteReader(body);
         return (MessageFrame)r.Byte() switch
         {
-            MessageFrame.Topics => ReceiveTopics(from, ref r),
-            MessageFrame.Known => ReceiveKnown(from, ref r),
+            MessageFrame.Topics => _exchange.ReceiveTopics(from, ref r),
+            MessageFrame.Known => _exchange.ReceiveKnown(from, ref r),
             MessageFrame.One => ReceiveOne(from, ref r),
             MessageFrame.End => ReceiveEnd(ref r),
             MessageFrame.Tree => ReceiveTree(from, ref r),
@@ -177,6 +180,7 @@ internal sealed partial class Messenger
     {
         if (!_pendingReplies.Remove(ticket, out var reply))
             return;
+        Meter.Spend(RequestWork);
         reply.End(ticket, _deadlines);
         SendResult(reply.From, reply.Number, end, value);
     }
@@ -194,8 +198,10 @@ internal sealed partial class Messenger
     /// </summary>
     private void SendReports()
     {
-        while (_reports.TryDequeue(out var report))
+        while (_reports.Count > 0 && MayTidy())
         {
+            var report = _reports.Dequeue();
+            Meter.Spend(Work.Request);
             if (_routes.Begin(report.To) is not { } w)
                 continue; // the sender times out
             w.Byte((byte)MessageFrame.End);
@@ -212,9 +218,15 @@ internal sealed partial class Messenger
         var end = (MessageOutcome)r.Byte();
         if (r.Failed)
             return false;
-        OnResult(number, end, r.Bytes(r.Remaining));
+        if (_ending.IsEmpty && MayTidy())
+            OnResult(number, end, r.Bytes(r.Remaining));
+        else
+            DeferResult(number, end, r.Bytes(r.Remaining).ToArray());
+        Meter.EndStep();
         return true;
     }
+
+    private void DeferResult(ulong number, MessageOutcome end, byte[] value) => _ending.Add([number], _ => OnResult(number, end, value));
 
     private void OnResult(ulong number, MessageOutcome end, ReadOnlySpan<byte> value)
     {
@@ -228,6 +240,7 @@ internal sealed partial class Messenger
 
     private void End(UnicastRequest request, MessageOutcome end, ReadOnlySpan<byte> value)
     {
+        Meter.Spend(RequestWork);
         var client = request.Client;
         _unicasts.Remove(request.Number);
         _deadlines.Remove((request.Until, request.Number));
@@ -243,8 +256,9 @@ internal sealed partial class Messenger
 
     private void ExpireRequests()
     {
-        while (_deadlines.Count > 0 && _deadlines.Min is var (until, number) && until <= _now.Micros)
+        while (_deadlines.Count > 0 && _deadlines.Min is var (until, number) && until <= _now.Micros && MayTidy())
         {
+            Meter.Spend(Work.Change);
             _deadlines.Remove((until, number));
             if (_unicasts.TryGetValue(number, out var request))
                 End(request, MessageOutcome.Late, default);
@@ -256,13 +270,16 @@ internal sealed partial class Messenger
     /// <summary>Fails the requests to and from a peer whose link is down.</summary>
     private void FailRequestsOf(ReplicaId peer)
     {
-        foreach (var request in _unicasts.Values.Where(e => e.At == peer).ToArray())
-            End(request, MessageOutcome.Gone, default);
-        foreach (var (ticket, reply) in _pendingReplies.Where(a => a.Value.From == peer).ToArray())
-        {
-            _pendingReplies.Remove(ticket);
+        _ending.Add([.. _unicasts.Values.Where(e => e.At == peer)], request => OnResult(request.Number, MessageOutcome.Gone, default));
+        _ending.Add([.. _pendingReplies.Where(a => a.Value.From == peer).Select(static a => a.Key)], Abandon);
+        Meter.EndStep();
+    }
+
+    private void Abandon(ulong ticket)
+    {
+        Meter.Spend(RequestWork);
+        if (_pendingReplies.Remove(ticket, out var reply))
             reply.End(ticket, _deadlines);
-        }
     }
 
     /// <summary>The outcome of a message, to be sent to the member that it came from.</summary>

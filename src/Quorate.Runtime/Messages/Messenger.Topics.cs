@@ -8,9 +8,6 @@ namespace Quorate.Runtime.Messages;
 /// </summary>
 internal sealed partial class Messenger
 {
-    /// <summary>The size limit of a topics frame, which its last topic may exceed.</summary>
-    private const int TopicsBytes = 64 * 1024;
-
     /// <summary>How long a new subscription waits for a member that does not confirm it.</summary>
     private const long BeginMicros = 1_000_000;
 
@@ -19,18 +16,17 @@ internal sealed partial class Messenger
 
     private readonly TopicTable _topics = new();
     private readonly List<MessagePeer> _others = []; // by their ids
-    private readonly List<Topic> _changed = [];
+    private readonly TopicExchange _exchange;
     private readonly Queue<PendingSubscription> _pendingSubscriptions = new();
     private readonly bool[] _isLinked = new bool[256];
     private readonly bool[] _supportsMessages = new bool[256];
-    private long _change = 1;
 
     private long NextTopics
     {
         get
         {
             long wake = _pendingSubscriptions.TryPeek(out var first) ? first.Until : Instant.Never;
-            return _others.Exists(static o => o.NeedsAllTopics || o.Known > 0) ? Math.Min(wake, _now.Micros + RetryMicros) : wake;
+            return _others.Exists(static o => o.LacksTopics || o.Known > 0) ? Math.Min(wake, _now.Micros + RetryMicros) : wake;
         }
     }
 
@@ -47,13 +43,11 @@ internal sealed partial class Messenger
             listener = new Listener(client, _topics.Get(key));
             client.Listeners.Add(wanted.Number, listener);
             listener.Topic.LocalListeners.Add(listener);
-            Changed(listener.Topic);
+            _exchange.Changed(listener.Topic);
         }
         if (wanted.Begins)
         {
-            _pendingSubscriptions.Enqueue(
-                new PendingSubscription(listener, query, _changed.Count > 0 ? _change + 1 : _change, _now.Micros + BeginMicros)
-            );
+            _pendingSubscriptions.Enqueue(new PendingSubscription(listener, query, _exchange.NextChange, _now.Micros + BeginMicros));
             return;
         }
         listener.Ask(query, wanted.MaxMessages);
@@ -74,7 +68,8 @@ internal sealed partial class Messenger
         if (client.Listeners.Remove(number, out var listener))
         {
             Detach(listener);
-            EndQueriesOf(listener);
+            _ending.Add(TicketsOf(listener), Complete);
+            Meter.Resume(TurnActivity.Requests);
         }
         client.Answer(query);
     }
@@ -111,7 +106,10 @@ internal sealed partial class Messenger
         if (!_isLinked[peer.Value] || !isAble || _others.Exists(o => o.Id == peer))
             return;
         int at = _others.FindIndex(o => o.Id > peer);
-        _others.Insert(at < 0 ? _others.Count : at, new MessagePeer(peer));
+        var added = new MessagePeer(peer);
+        _others.Insert(at < 0 ? _others.Count : at, added);
+        foreach (var topic in _topics.All.Where(static topic => topic.LocalListeners.Count > 0))
+            added.Add(topic);
         _tree.Up(_now, peer, _treeOutbox);
     }
 
@@ -128,145 +126,33 @@ internal sealed partial class Messenger
         Meter.Spend(Work.Change);
         listener.IsGone = true;
         listener.Topic.LocalListeners.Remove(listener);
-        Changed(listener.Topic);
+        _exchange.Changed(listener.Topic);
     }
 
-    private void EndQueriesOf(Listener listener)
+    /// <summary>Empties the queue of a listener that has ended, and returns the outcomes of its requests.</summary>
+    private IEnumerable<(ulong Ticket, MessageOutcome End)> TicketsOf(Listener listener)
     {
         while (listener.HasQueue)
         {
-            var unread = _queues.TakeUnread(listener);
             var end = MessageOutcome.Nobody; // another listener may answer it
             Mutants.Swap(Mutant.MessageUnseenLost, ref end, MessageOutcome.Gone);
-            if (unread.Ticket != 0)
-                CompleteReply(unread.Ticket, end, default);
+            yield return (_queues.TakeUnread(listener).Ticket, end);
         }
         foreach (ulong ticket in listener.Tickets.ToArray())
-            CompleteReply(ticket, MessageOutcome.Gone, default);
+            yield return (ticket, MessageOutcome.Gone);
     }
 
-    private void Changed(Topic topic)
-    {
-        if (topic.IsChanged)
-            return;
-        topic.IsChanged = true;
-        _changed.Add(topic);
-    }
+    private void Complete((ulong Ticket, MessageOutcome End) request) => CompleteReply(request.Ticket, request.End, default);
 
-    private void AnnounceTopics()
+    private void ConfirmSubscriptions()
     {
-        if (_changed.Count > 0)
+        while (_pendingSubscriptions.TryPeek(out var first) && (first.Until <= _now.Micros || _exchange.AllKnow(first.Change)) && MayTidy())
         {
-            _change++;
-            foreach (var other in _others)
-                if (!other.NeedsAllTopics)
-                    other.NeedsAllTopics = !TrySendTopics(other.Id, _changed, isAll: false);
-            foreach (var topic in _changed)
-            {
-                topic.AnnouncedCount = topic.LocalListeners.Count;
-                topic.IsChanged = false;
-                _topics.RemoveIfEmpty(topic);
-            }
-            _changed.Clear();
-        }
-        foreach (var other in _others)
-        {
-            if (other.NeedsAllTopics)
-                other.NeedsAllTopics = !TrySendTopics(other.Id, _topics.All, isAll: true);
-            if (other.Known > 0)
-                Confirm(other);
-        }
-        while (_pendingSubscriptions.TryPeek(out var first) && (first.Until <= _now.Micros || AllKnow(first.Change)))
-        {
+            Meter.Spend(Work.Lookup);
             _pendingSubscriptions.Dequeue();
-            if (!first.Listener.IsGone)
+            if (!first.Listener.IsGone && !first.Listener.Client.IsGone)
                 first.Listener.Begun(first.Query);
         }
-    }
-
-    /// <summary>Confirms a peer's topic changes, for which its new subscriptions are waiting.</summary>
-    private void Confirm(MessagePeer other)
-    {
-        if (_routes.Begin(other.Id) is not { } w)
-            return;
-        w.Byte((byte)MessageFrame.Known);
-        w.Int64(other.Known);
-        _routes.End(other.Id);
-        other.Known = 0;
-    }
-
-    private bool AllKnow(long change)
-    {
-        Mutants.Swap(Mutant.MessageBegunUntold, ref change, 0);
-        return _others.TrueForAll(o => o.Knows >= change);
-    }
-
-    /// <summary>Sends topics to a peer. Returns false if the link could not take all of them.</summary>
-    private bool TrySendTopics(ReplicaId to, IReadOnlyList<Topic> topics, bool isAll)
-    {
-        int next = 0;
-        do
-        {
-            if (_routes.Begin(to) is not { } w)
-                return false;
-            w.Byte((byte)MessageFrame.Topics);
-            int change = w.Length;
-            int count = 0;
-            w.Int64(0);
-            w.Bool(isAll && next == 0);
-            int counted = w.Length;
-            w.Int32(0);
-            for (; next < topics.Count && w.Length - change < TopicsBytes; next++)
-            {
-                var topic = topics[next];
-                if (isAll && topic.LocalListeners.Count == 0)
-                    continue;
-                w.Byte((byte)topic.Key.Role);
-                w.Text(topic.Key.Name);
-                w.Int32(topic.LocalListeners.Count);
-                count++;
-            }
-            w.PatchInt32(counted, count);
-            if (next == topics.Count)
-                w.PatchInt64(change, _change);
-            _routes.End(to);
-        } while (next < topics.Count);
-        return true;
-    }
-
-    private bool ReceiveTopics(ReplicaId from, ref ByteReader r)
-    {
-        long change = r.Int64();
-        if (r.Bool())
-            _topics.Forget(from);
-        for (int left = r.Count(9); left > 0 && r.Ok; left--)
-        {
-            var key = new TopicKey((TopicRole)r.Byte(), r.Text());
-            int count = r.Int32();
-            if (r.Failed)
-                return false;
-            var topic = _topics.Get(key);
-            topic.Set(from, count);
-            _topics.RemoveIfEmpty(topic);
-        }
-        if (r.Failed || !r.AtEnd)
-            return false;
-        if (change == 0)
-            return true; // more of it follows
-        if (_others.Find(o => o.Id == from) is { } other)
-        {
-            other.HasAnnounced = true;
-            other.Known = change;
-        }
-        return true;
-    }
-
-    private bool ReceiveKnown(ReplicaId from, ref ByteReader r)
-    {
-        long change = r.Int64();
-        if (_others.Find(o => o.Id == from) is { } other)
-            other.Knows = Math.Max(other.Knows, change);
-        return r.Ok && r.AtEnd;
     }
 
     /// <summary>A new subscription that is confirmed once the other members know of it.</summary>

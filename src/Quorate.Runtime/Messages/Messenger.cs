@@ -25,9 +25,15 @@ internal sealed partial class Messenger
     private readonly ListenerQueues _queues;
     private Instant _now;
     private TurnMeter.Claim _claim;
+    private TurnMeter.Claim _tidyClaim;
 
-    /// <summary>Whether the meter has stopped this turn's work.</summary>
-    private bool _isPostponed;
+    /// <summary>The listeners of closed connections, and then the requests that have ended with a listener or a peer.</summary>
+    private readonly DeferredWork _detaching,
+        _ending;
+
+    /// <summary>Whether the meter has stopped forwarding, or the other work.</summary>
+    private bool _isPostponed,
+        _isUntidy;
 
     /// <summary>The memory of client messages that are not forwarded or answered yet.</summary>
     private long _sending;
@@ -42,10 +48,13 @@ internal sealed partial class Messenger
         _self = self;
         _checks = checks;
         _queues = new(this, OnDropped);
+        _exchange = new(routes, _topics, _others, MayTidy);
+        _detaching = new(MayTidy);
+        _ending = new(() => _detaching.IsEmpty && MayTidy()); // a request must not look for another listener among those that have left
         _tree.Start(now, self, life, _treeOutbox);
     }
 
-    public TurnMeter Meter { get; set; } = new();
+    public TurnMeter Meter { get; init; } = new();
 
     /// <summary>The share of the member's memory for messages that wait for listeners.</summary>
     public long QueueBudget { get; set; } = ListenerQueues.MaxBytes;
@@ -60,7 +69,7 @@ internal sealed partial class Messenger
     {
         get
         {
-            if (_treeOutbox.Messages.Count > 0 || _isPostponed)
+            if (_treeOutbox.Messages.Count > 0 || _isPostponed || _isUntidy || _exchange.HasChanges)
                 return 0;
             long wake = Math.Min(Math.Min(NextTopics, NextExpiry), _tree.NextWake);
             if (_outgoing.Count > 0)
@@ -86,7 +95,11 @@ internal sealed partial class Messenger
     public void Poll(Instant now)
     {
         _now = now;
-        _isPostponed = false;
+        _isPostponed = _isUntidy = false;
+        _detaching.Continue();
+        _ending.Continue();
+        if (_others.Exists(static o => o.IsBehind))
+            _exchange.Announce(Meter); // before messages use up the link
         FlushListeners(); // first, so that a listener that keeps reading loses no message
         while (_outgoing.TryPeek(out var next) && MaySend() && MayStep())
         {
@@ -99,7 +112,8 @@ internal sealed partial class Messenger
                 Forward(next);
         }
         ExpireRequests();
-        AnnounceTopics();
+        _exchange.Announce(Meter);
+        ConfirmSubscriptions();
         PollTree();
         SendReports();
         if (_checks)
@@ -112,6 +126,13 @@ internal sealed partial class Messenger
     {
         _isPostponed |= !Meter.MayStep(TurnActivity.CatchingUp, ref _claim);
         return !_isPostponed;
+    }
+
+    /// <summary>Asks for a step of the work that is not forwarding. It has its own share, so that a flood of messages cannot stop it.</summary>
+    private bool MayTidy()
+    {
+        _isUntidy |= !Meter.MayStep(TurnActivity.Upkeep, ref _tidyClaim);
+        return !_isUntidy;
     }
 
     private void FlushListeners()
@@ -131,10 +152,11 @@ internal sealed partial class Messenger
     public void Forget(MessageClient client)
     {
         client.IsGone = true;
-        foreach (var listener in client.Listeners.Values)
-            Detach(listener); // before any request looks for another listener
-        foreach (var listener in client.Listeners.Values)
-            EndQueriesOf(listener);
+        var enclosing = Meter.Current;
+        Listener[] listeners = [.. client.Listeners.Values];
+        _detaching.Add(listeners, Detach);
+        _ending.Add(listeners.SelectMany(TicketsOf), Complete);
+        Meter.Resume(enclosing);
         client.Listeners.Clear();
     }
 

@@ -120,7 +120,10 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         if (!Options.WatchesPeers)
             return;
         _peers = new FailureDetectorHost(member.Mesh, Options.Self, Options.CheckInvariants);
-        _messages = new Messenger(now, new MeshRoutes(member.Mesh, _peers), Options.Self, (ulong)now.WallMillis, Options.CheckInvariants);
+        _messages = new Messenger(now, new MeshRoutes(member.Mesh, _peers), Options.Self, (ulong)now.WallMillis, Options.CheckInvariants)
+        {
+            Meter = member.Meter,
+        };
     }
 
     /// <summary>Returns why this data directory cannot be part of the group in the keys file, or null if it can.</summary>

@@ -65,7 +65,7 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
     private MessageClient Attach(Messenger messenger)
     {
         var state = new MessageClient(this);
-        messenger.Meter = client.Shares.Meter;
+
         presence.OnAnnounced = () => messenger.OnPeerAnnounced(state);
         return state;
     }

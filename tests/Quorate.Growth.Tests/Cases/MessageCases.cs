@@ -33,6 +33,21 @@ internal static class MessageCases
             Of(Messages, "reply", "open requests x replies", static t => AskAndReply(t, responders: 1)),
             Of(Messages, "take", "subscriptions x requests", static t => t.MeasureEach(i => Subscribe(t.Client, i))),
             Of(Messages, "leave", "subscriptions x requests", Leave),
+            Open("responders disconnect", static (_, responders) => responders.ForEach(static client => client.Drop())),
+            Open("responders lose their member", static (t, _) => t.Cluster.Follower.Kill()),
+            Open("requests time out", static (_, _) => { }),
+            new("subscribers disconnect", "clients x topics", DisconnectSubscribers)
+            {
+                Size = 30,
+                Members = 3,
+                StepRows = static n => n,
+            },
+            new("member learns topics", "topics x their length", LearnTopics)
+            {
+                Size = 3_000,
+                Members = 3,
+                StepRows = static _ => 500,
+            },
             Of(Peers, "say", "clients x announcements", Announce),
             Of(Peers, "list", "waiting clients x changed peers", WatchPeers) with
             {
@@ -42,6 +57,51 @@ internal static class MessageCases
             Of(Peers, "list", "waiting clients x requests", WaitForPeer),
             Of(Peers, "addresses", "clients x requests", AskForAddresses),
         ];
+
+    private static GrowthCase Open(string subject, Action<Trial, List<TypedClient>> end) =>
+        new(subject, "clients x open requests", t => EndOpenRequests(t, end))
+        {
+            Size = 25,
+            Members = 3,
+            StepRows = static n => n * n / 100,
+        };
+
+    /// <summary>The responders take their requests at another member, and never reply. The deadlines are almost equal.</summary>
+    private static void EndOpenRequests(Trial t, Action<Trial, List<TypedClient>> end)
+    {
+        var responders = t.Prepare(_ => new TypedClient(t.Cluster, t.Cluster.Follower));
+        t.Prepare(i => Subscribe(responders[i], 0, TopicRole.Answerer));
+        var askers = t.TypedClients(t.N);
+        t.Measure(t.N * t.N, () =>
+        {
+            Times(t.N * t.N, i => askers[i / t.N].Ask(Messages, "p", MessageOperation.Ask, AnyRecipient, 3_000 - i / 100, Payload));
+            t.Cluster.Run(millis: 1_000);
+            end(t, responders);
+        });
+    }
+
+    private static Call Subscribe(TypedClient client, long number, string topic) =>
+        client.Ask(Messages, topic, MessageOperation.Take, number, TopicRole.Subscriber, true, 0);
+
+    private static void DisconnectSubscribers(Trial t)
+    {
+        var clients = t.TypedClients(t.N);
+        t.Prepare(t.N * t.N, i => Subscribe(clients[i / t.N], i, Key(i)));
+        t.Measure(t.N * t.N, () => clients.ForEach(static client => client.Drop()));
+    }
+
+    /// <summary>The larger table exceeds what a link holds.</summary>
+    private static void LearnTopics(Trial t)
+    {
+        static string Topic(int i) => Key(i).PadRight(500, 'x');
+        var stopped = t.Cluster.Follower;
+        stopped.Kill();
+        var clients = t.TypedClients(t.N / 1_000);
+        t.Prepare(i => Subscribe(clients[i / 1_000], i, Topic(i)));
+        t.Measure(t.N, () => t.Cluster.Start(stopped));
+        var sender = t.Prepare(1, _ => new TypedClient(t.Cluster, stopped))[0];
+        t.Prepare(100, i => sender.Ask(Messages, Topic(t.N - 1 - i), MessageOperation.Send, AnyRecipient, Payload).Then(AssertTaken));
+    }
 
     private static Call Subscribe(TypedClient client, long number = 0, TopicRole role = TopicRole.Subscriber) =>
         client.Ask(Messages, "p", MessageOperation.Take, number, role, true, 0);
