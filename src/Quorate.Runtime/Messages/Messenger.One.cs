@@ -72,7 +72,7 @@ internal sealed partial class Messenger
         var r = new ByteReader(body);
         return (MessageFrame)r.Byte() switch
         {
-            MessageFrame.Topics => _exchange.ReceiveTopics(from, ref r),
+            MessageFrame.Topics => _exchange.ReceiveTopics(from, ref r, Meter),
             MessageFrame.Known => _exchange.ReceiveKnown(from, ref r),
             MessageFrame.One => ReceiveOne(from, ref r),
             MessageFrame.End => ReceiveEnd(ref r),

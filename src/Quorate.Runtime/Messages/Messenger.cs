@@ -69,7 +69,7 @@ internal sealed partial class Messenger
     {
         get
         {
-            if (_treeOutbox.Messages.Count > 0 || _isPostponed || _isUntidy || _exchange.HasChanges)
+            if (_treeOutbox.Messages.Count > 0 || _isPostponed || _isUntidy || _exchange.HasChanges || _topics.HasForgotten)
                 return 0;
             long wake = Math.Min(Math.Min(NextTopics, NextExpiry), _tree.NextWake);
             if (_outgoing.Count > 0)

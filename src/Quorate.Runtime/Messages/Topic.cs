@@ -5,10 +5,18 @@ namespace Quorate.Runtime.Messages;
 /// <summary>Identifies a topic by its name and the role of its listeners.</summary>
 internal readonly record struct TopicKey(TopicRole Role, string Name);
 
+/// <summary>Stands for what a peer has announced since its link came up, so that all of it is forgotten in one step.</summary>
+internal sealed class TopicSource(ReplicaId member)
+{
+    public ReplicaId Member => member;
+
+    public bool IsForgotten { get; set; }
+}
+
 /// <summary>The listeners of one topic, at this member and at its peers.</summary>
 internal sealed class Topic(TopicKey key)
 {
-    private readonly List<(ReplicaId Member, int Count)> _others = []; // by their ids
+    private readonly List<(TopicSource Source, int Count)> _others = []; // by their ids
     private readonly List<(ReplicaId Source, ulong Life, long Last)> _lastReceived = [];
     private uint _turn;
 
@@ -26,7 +34,7 @@ internal sealed class Topic(TopicKey key)
     public bool IsEmpty => LocalListeners.Count == 0 && _others.Count == 0 && AnnouncedCount == 0 && !IsChanged;
 
     /// <summary>Gets whether another member has a listener.</summary>
-    public bool HasOthers => _others.Count > 0;
+    public bool HasOthers => _others.Exists(static o => !o.Source.IsForgotten);
 
     public long BroadcastCount { get; set; }
 
@@ -48,21 +56,25 @@ internal sealed class Topic(TopicKey key)
         return 0;
     }
 
-    public void Set(ReplicaId member, int count)
+    public void RemoveForgotten() => _others.RemoveAll(static o => o.Source.IsForgotten);
+
+    public void Set(TopicSource source, int count)
     {
-        int at = _others.FindIndex(o => o.Member >= member);
+        RemoveForgotten();
+        int at = _others.FindIndex(o => o.Source.Member >= source.Member);
         if (at < 0)
             at = _others.Count;
-        bool isKnown = at < _others.Count && _others[at].Member == member;
+        bool isKnown = at < _others.Count && _others[at].Source == source;
         if (isKnown)
             _others.RemoveAt(at);
         if (count > 0)
-            _others.Insert(at, (member, count));
+            _others.Insert(at, (source, count));
     }
 
     /// <summary>Chooses the member of the next listener in round-robin order, or returns <see langword="null"/> if there is none.</summary>
     public ReplicaId? Next(ReplicaId self)
     {
+        RemoveForgotten();
         long all = LocalListeners.Count;
         foreach (var (_, count) in _others)
             all += count;
@@ -71,11 +83,11 @@ internal sealed class Topic(TopicKey key)
         long turn = _turn++ % all - LocalListeners.Count;
         if (turn < 0)
             return self;
-        foreach (var (member, count) in _others)
+        foreach (var (source, count) in _others)
         {
             turn -= count;
             if (turn < 0)
-                return member;
+                return source.Member;
         }
         return null;
     }
@@ -86,6 +98,12 @@ internal sealed class TopicTable
 {
     private readonly Dictionary<TopicKey, Topic> _byKey = [];
     private readonly List<Topic> _all = [];
+    private readonly TopicSource?[] _sources = new TopicSource?[256];
+
+    /// <summary>The number of topics, from the start of the list, that may still have forgotten listeners.</summary>
+    private int _unswept;
+
+    public bool HasForgotten => _unswept > 0;
 
     public IReadOnlyList<Topic> All => _all;
 
@@ -110,15 +128,30 @@ internal sealed class TopicTable
         _all[topic.TableIndex] = last;
         last.TableIndex = topic.TableIndex;
         _all.RemoveAt(_all.Count - 1);
+        _unswept = Math.Min(_unswept, _all.Count);
     }
 
-    /// <summary>Removes all listeners of a peer.</summary>
+    public void Set(in TopicKey key, ReplicaId member, int count)
+    {
+        var topic = Get(key);
+        topic.Set(_sources[member.Value] ??= new(member), count);
+        RemoveIfEmpty(topic);
+    }
+
+    /// <summary>Hides all listeners of a peer. <see cref="SweepOne"/> frees their memory.</summary>
     public void Forget(ReplicaId member)
     {
-        for (int i = _all.Count - 1; i >= 0; i--)
-        {
-            _all[i].Set(member, 0);
-            RemoveIfEmpty(_all[i]);
-        }
+        if (_sources[member.Value] is not { } source)
+            return;
+        source.IsForgotten = true;
+        _sources[member.Value] = null;
+        _unswept = _all.Count;
+    }
+
+    public void SweepOne()
+    {
+        var topic = _all[--_unswept];
+        topic.RemoveForgotten();
+        RemoveIfEmpty(topic);
     }
 }

@@ -10,7 +10,7 @@ namespace Quorate.Runtime.Messages;
 internal sealed class TopicExchange(IMessageRoutes routes, TopicTable topics, List<MessagePeer> peers, Func<bool> mayStep)
 {
     /// <summary>The size limit of a topics frame, which its last topic may exceed.</summary>
-    private const int FrameBytes = 64 * 1024;
+    private const int FrameBytes = 8 * 1024;
 
     private readonly Queue<Topic> _changed = new();
     private long _change = 1;
@@ -47,6 +47,8 @@ internal sealed class TopicExchange(IMessageRoutes routes, TopicTable topics, Li
             if (peer.Known > 0)
                 Confirm(peer);
         }
+        for (; topics.HasForgotten && mayStep(); topics.SweepOne())
+            meter.Spend(Work.Change);
     }
 
     public bool AllKnow(long change)
@@ -55,7 +57,7 @@ internal sealed class TopicExchange(IMessageRoutes routes, TopicTable topics, Li
         return peers.TrueForAll(o => o.Knows >= change);
     }
 
-    public bool ReceiveTopics(ReplicaId from, ref ByteReader r)
+    public bool ReceiveTopics(ReplicaId from, ref ByteReader r, TurnMeter meter)
     {
         long change = r.Int64();
         if (r.Bool())
@@ -66,9 +68,8 @@ internal sealed class TopicExchange(IMessageRoutes routes, TopicTable topics, Li
             int count = r.Int32();
             if (r.Failed)
                 return false;
-            var topic = topics.Get(key);
-            topic.Set(from, count);
-            topics.RemoveIfEmpty(topic);
+            meter.Spend(Work.Change);
+            topics.Set(key, from, count);
         }
         if (r.Failed || !r.AtEnd)
             return false;
@@ -105,7 +106,7 @@ internal sealed class TopicExchange(IMessageRoutes routes, TopicTable topics, Li
         peer.IsBehind = peer.LacksTopics;
         if (!peer.IsBehind)
             w.PatchInt64(change, _change);
-        meter.Spend(((long)Work.Lookup * count) + w.Length - change);
+        meter.Spend(((long)Work.Change * count) + w.Length - change); // what it costs the peer, which cannot refuse it
         routes.End(peer.Id);
     }
 

@@ -167,7 +167,7 @@ internal sealed class ConnectionFollows
     /// <summary>Requests the interests that are due, unless another follow has checked them in this sweep.</summary>
     public void RenewInterests(long sweep)
     {
-        _client.Shares.Meter.Spend((long)Work.Visit * _follows.Count);
+        _client.Shares.Meter.Spend((long)Work.Lookup * (1 + _follows.Count));
         foreach (var follow in _follows.Values)
         {
             if (follow.History.CheckedInSweep != sweep && Interests.ShouldRequest(follow))

@@ -8,7 +8,7 @@ namespace Quorate.Typed;
 /// Runs the background work for the history of one partition: keeps it within the member's budgets, has interests renewed, and has clients
 /// told how far their follows have come (watches.md §2, §3).
 /// </summary>
-internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMemory memory, ICluster cluster)
+internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMemory memory, ICluster cluster, TurnMeter meter)
 {
     /// <summary>How soon progress follows a change while snapshots omit the history. It must be shorter than a rolling restart.</summary>
     private const long ProgressMicros = 500_000;
@@ -28,10 +28,13 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
     private bool _isCounted;
     private int _countedInterests;
 
+    /// <summary>The number of clients, from the start of the list, that have yet to check their interests in this sweep.</summary>
+    private int _unrenewed;
+
     /// <summary>Gets the connections whose requests for interests wait for the write window.</summary>
     public Queue<InterestRequests> AwaitingWindow { get; } = new();
 
-    public long NextWake => Math.Min(_sweepAt, Math.Min(_progressAt, _levelCheckAt));
+    public long NextWake => _unrenewed > 0 ? 0 : Math.Min(_sweepAt, Math.Min(_progressAt, _levelCheckAt));
 
     public void Add(ConnectionFollows client)
     {
@@ -45,6 +48,7 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
         _clients[client.ListIndex] = last;
         last.ListIndex = client.ListIndex;
         _clients.RemoveAt(_clients.Count - 1);
+        _unrenewed = Math.Min(_unrenewed, _clients.Count);
     }
 
     /// <summary>Records that a follow begins without the interest that it needs, so that only this member keeps its changes.</summary>
@@ -66,6 +70,7 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
         {
             _sweepAt = _progressAt = _levelCheckAt = Instant.Never;
             _hasEarlyFollows = false;
+            _unrenewed = 0;
             return;
         }
         Mutants.Run(Mutant.OpenWatchDisplaced, () => _history.NeedsRenewal = false);
@@ -75,6 +80,7 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
             CheckLevel(now.Micros);
         if (now.Micros >= _sweepAt)
             Sweep();
+        ContinueRenewal();
         if (now.Micros >= _sweepAt || _sweepAt == Instant.Never)
             _sweepAt = now.Micros + store.Interests.SweepMillis * Instant.MicrosPerMilli;
         _history.SavesDiskSpace |= sessions.Serving && !sessions.HasDiskSpace; // until the next sweep, so that it does not alternate
@@ -146,7 +152,13 @@ internal sealed class HistoryKeeper(RowStore store, ISessions sessions, ClientMe
     {
         _sweeps++;
         _history.NeedsRenewal = false;
-        foreach (var client in _clients.ToArray())
-            client.RenewInterests(_sweeps);
+        _unrenewed = _clients.Count;
+    }
+
+    private void ContinueRenewal()
+    {
+        while (_unrenewed > 0 && meter.MayStep(TurnActivity.Upkeep))
+            _clients[--_unrenewed].RenewInterests(_sweeps);
+        meter.EndStep();
     }
 }

@@ -25,7 +25,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         Watches = new RowWatches(shares.Meter);
         Cluster = cluster;
         Feed = new(space.History, shares.Meter);
-        HistoryKeeper = new(space, sessions, shares.Memory, cluster);
+        HistoryKeeper = new(space, sessions, shares.Memory, cluster, shares.Meter);
         HistoryKeeper.ShareBudgets();
         PeerWatchers = new(cluster);
         FirstWrites = cluster.Keys.IsByKey ? new(space, sessions, cluster) : null;

@@ -48,6 +48,7 @@ internal static class MessageCases
                 Members = 3,
                 StepRows = static _ => 500,
             },
+            new("subscribers lose their member", "clients x topics", ForgetTopics) { Size = 3_000, Members = 3 },
             Of(Peers, "say", "clients x announcements", Announce),
             Of(Peers, "list", "waiting clients x changed peers", WatchPeers) with
             {
@@ -101,6 +102,18 @@ internal static class MessageCases
         t.Measure(t.N, () => t.Cluster.Start(stopped));
         var sender = t.Prepare(1, _ => new TypedClient(t.Cluster, stopped))[0];
         t.Prepare(100, i => sender.Ask(Messages, Topic(t.N - 1 - i), MessageOperation.Send, AnyRecipient, Payload).Then(AssertTaken));
+    }
+
+    private static void ForgetTopics(Trial t)
+    {
+        var stopped = t.Cluster.Follower;
+        var clients = t.Prepare(t.N / 1_000, _ => new TypedClient(t.Cluster, stopped));
+        t.Prepare(i => Subscribe(clients[i / 1_000], i, Key(i)));
+        t.Measure(t.N, () =>
+        {
+            stopped.Kill();
+            t.Cluster.Run(2_000);
+        });
     }
 
     private static Call Subscribe(TypedClient client, long number = 0, TopicRole role = TopicRole.Subscriber) =>

@@ -20,6 +20,7 @@ internal static class WatchCases
             new("map is followed", "watchers x single changes", FollowSingleChanges) { Size = 50 },
             new("rows are watched", "watchers x changes of one batch", WatchBatch) { Size = 40, StepRows = static n => n },
             new("watchers disconnect", "clients x watches and follows", Disconnect) { Size = 30 },
+            new("interests are renewed", "clients x follows", RenewInterests) { Size = 40 },
             new("ranges overlap", "distinct ranges x one change", ChangeOverlapping) { Size = 2_000, StepRows = static _ => 100 },
         ];
 
@@ -62,6 +63,17 @@ internal static class WatchCases
             write();
             t.AwaitEvents(t.N, watchers);
         });
+
+    private static void RenewInterests(Trial t)
+    {
+        var clients = t.TypedClients(t.N);
+        t.Prepare(t.N * t.N, i => clients[i / t.N].Follow(Map, t.Name, Key(i % t.N), Key((i % t.N) + 1)));
+        t.Measure(t.N * t.N, () =>
+        {
+            t.Cluster.Run(31_000);
+            t.Cluster.Run(31_000);
+        });
+    }
 
     /// <summary>Each client is sent a change for all its ranges, and then for some.</summary>
     private static void ChangeOverlapping(Trial t)
