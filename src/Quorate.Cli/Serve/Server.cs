@@ -63,7 +63,7 @@ internal static class Server
             : new Timer(_ => certificates.CheckForChanges(), null, s_reloadInterval, s_reloadInterval);
         var log = new ServeLog(options);
         var member = Create(options, log);
-        var lifecycle = MemberRunner.Of(member).Lifecycle;
+        var lifecycle = MemberRunner.Of(member).LifecycleLog;
         var events = MemberRunner.Of(member).EventLog;
         RequestDelegate answer = new PlainRouter(MemberHttp.RoutesOf(member)).AnswerAsync;
         await using var stopping = stop.Register(() => lifecycle.Stopping(interrupt.Reason));

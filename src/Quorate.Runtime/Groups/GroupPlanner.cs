@@ -63,7 +63,7 @@ internal sealed class GroupPlanner(
     /// <summary>Gets the next deadline. It has some slack, so that an idle member plans in a turn for heartbeats.</summary>
     public long NextWake => IsIdle || _next == 0 ? Instant.Never : _next + _interval / 4;
 
-    private bool IsHurried => member.Managed is { Departures.IsAnyLinked: true };
+    private bool IsHurried => member.Managed is { Peers.HasLinkedDeparture: true };
 
     private bool IsIdle => catalog.Version == 0 && _configured.IsEmpty;
 

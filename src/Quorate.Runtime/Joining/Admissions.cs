@@ -13,7 +13,8 @@ internal sealed class Admissions(
     Mesh mesh,
     MemberDrains drains,
     RemovalNotifier removals,
-    IdentityFile identity
+    IdentityFile identity,
+    VoterTarget target
 )
 {
     /// <summary>How long a candidate's card counts as a request.</summary>
@@ -21,9 +22,6 @@ internal sealed class Admissions(
 
     private long _openSince = Instant.Never;
     private int _memberCount;
-
-    /// <summary>Gets the number of staying members beyond which candidates stand by.</summary>
-    public int MaxMembers => Math.Max(instance.Settings.MaxMembers, instance.Managed!.Autopilot.Target.Voters);
 
     /// <summary>Gets a value indicating whether the cluster would admit a candidate.</summary>
     public bool HasPlace => _openSince != Instant.Never;
@@ -85,13 +83,16 @@ internal sealed class Admissions(
             );
     }
 
-    private bool IsFull(ObservedMember[] observed) => observed.Count(static m => m.IsStaying) >= MaxMembers;
+    private bool IsFull(ObservedMember[] observed) => observed.Count(static m => m.IsStaying) >= target.MaxMembers;
 
     private bool IsTaken(ReplicaId id) => mesh.AdvertisedBy(id) is not null || drains.IsNamed(id);
 
+    /// <summary>Determines whether a candidate would take the seat that this member gives it.</summary>
     private bool IsAdmissible(InstanceCard? card) =>
         card is { Member: null }
         && card.Kind.Fits(instance.Kind)
-        && instance.Managed!.Admits(card)
+        && instance.Clusters.Rival is null
+        && instance.MayJoin(instance.Clusters.Sighting!, card.Sighting)
+        && instance.Settings.DescribeLoopbackMix(card.Address) is null
         && !Array.Exists(Present.Members, m => m.Directory == card.Directory);
 }

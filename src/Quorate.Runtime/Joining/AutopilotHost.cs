@@ -4,7 +4,13 @@ using Quorate.Runtime.Membership;
 namespace Quorate.Runtime.Joining;
 
 /// <summary>Carries out the steps of the <see cref="Autopilot"/> while this member leads the root (joining.md §5).</summary>
-internal sealed class AutopilotHost(Instance instance, Member member)
+internal sealed class AutopilotHost(
+    Instance instance,
+    Member member,
+    ManagedPeers peers,
+    VoterTarget target,
+    Func<PendingRepairs> findRepairs
+)
 {
     /// <summary>How long a transfer may take before the next step.</summary>
     private const long TransferMicros = 2 * InstanceView.AskMicros;
@@ -12,7 +18,14 @@ internal sealed class AutopilotHost(Instance instance, Member member)
     /// <summary>How long the members must be unchanged and healthy before the groups are balanced.</summary>
     private const long BalanceMicros = 10_000_000;
 
-    private readonly MemberObserver _observer = new(instance, member.RootPartition, member.PeerView, member.Groups!);
+    private readonly MemberObserver _observer = new(
+        instance.Settings,
+        member.RootPartition,
+        member.PeerView,
+        peers,
+        member.Groups!,
+        target
+    );
     private readonly JoinSnapshots _snapshots = new(member.RootPartition, member.Groups!.All);
     private bool? _isSettled; // kept until the next poll, because every card shows it
     private long _notBefore;
@@ -21,19 +34,20 @@ internal sealed class AutopilotHost(Instance instance, Member member)
     private long _knownIndex = -1;
 
     public Admissions Admissions { get; } =
-        new(instance, member.Sessions, member.Mesh, member.Groups!.Drains, member.Removals, member.Store.Identity);
+        new(instance, member.Sessions, member.Mesh, member.Groups!.Drains, member.Removals, member.Store.Identity, target);
 
-    public VoterTarget Target { get; } =
-        new(instance, member.RootPartition, member.PeerView, member.Groups!.Catalog, member.Groups.Planner.AutopilotRows, member.Notes);
+    public VoterTarget Target => target;
 
     public SuccessorReadiness Readiness { get; } =
-        new(instance, member.RootPartition, member.PeerView, new EarlierLeader(instance, member.Sessions, member.Changes, member.Notes));
-
-    public PersistentStop Stop { get; } = new(instance, member.Sessions, member.PeerView, member.Health, member.Notes);
-
-    /// <summary>Gets what this member announces.</summary>
-    public ManagedFact Fact =>
-        new(instance.Settings.Voters, member.Sessions.Leading ? Target.Voters : 0, Readiness.AwaitsReplicas || Stop.HandsOver);
+        new(
+            instance,
+            member.RootPartition,
+            peers,
+            member.Groups!.Catalog,
+            target,
+            new EarlierLeader(instance, member.Sessions, member.Changes, member.Notes),
+            findRepairs
+        );
 
     /// <summary>Gets a value indicating whether this member leads, and no member must be replaced before another stops (joining.md §5.2).</summary>
     public bool IsSettled => member.Sessions.Leading && (_isSettled ??= !Admissions.HasPlace && NeedsNoRepair());
@@ -54,9 +68,8 @@ internal sealed class AutopilotHost(Instance instance, Member member)
         _isSettled = null;
         _snapshots.Poll();
         Target.Poll();
-        Stop.Poll(now);
         Readiness.Poll(now);
-        member.Facts.Announce(Fact);
+        member.Facts.Announce(peers.FactOf(peers.Self));
         if (member.HasCaughtUp)
             instance.Directory.MarkReady();
         if (member.Sessions.Leading)
@@ -67,7 +80,7 @@ internal sealed class AutopilotHost(Instance instance, Member member)
 
     private bool NeedsNoRepair()
     {
-        var repairs = instance.Managed!.FindRepairs();
+        var repairs = findRepairs();
         return !Array.Exists(Present.Members, m => (repairs.Leaving.Contains(m.Id) || _observer.IsSilent(m)) && _observer.MustBeReplaced(m))
             && !repairs.HasVotesToMove(Target.Voters)
             && repairs.FindReplicasToMove().Length == 0
@@ -88,7 +101,7 @@ internal sealed class AutopilotHost(Instance instance, Member member)
             Admission = Admissions.Update(observed, requests, now),
             DepartureMicros = hasDeparture ? now - _departuresSince : 0,
             LeaveTimeoutMicros = instance.Settings.LeaveTimeoutMicros,
-            IsPaused = instance.Managed!.IsPaused,
+            IsPaused = member.Groups!.Catalog.IsPaused,
             ReplaceAfterSeconds = instance.Settings.ReplaceAfterMicros / 1_000_000,
         };
         var step = autopilot.Next();
@@ -166,7 +179,7 @@ internal sealed class AutopilotHost(Instance instance, Member member)
     private void Drain(string why, long now)
     {
         Report($"draining {why}");
-        foreach (var m in Array.FindAll(Present.Members, instance.Managed!.Departures.Contains))
+        foreach (var m in Array.FindAll(Present.Members, peers.IsDeparting))
             member.Groups!.Drains.Drain(m.Id, drains: true);
         _notBefore = now + InstanceView.AskMicros;
     }

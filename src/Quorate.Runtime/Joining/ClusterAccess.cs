@@ -21,7 +21,7 @@ internal sealed class ClusterAccess(Instance instance)
                 card.Member is { IsServing: true } && instance.MayJoin(card.Sighting!, instance.Clusters.Sighting)
             ),
         ];
-        bool maySwitch = !instance.Stop.HasBegun && serving.DistinctBy(static card => card.Member!.Cluster).Count() == 1;
+        bool maySwitch = !instance.IsStopping && serving.DistinctBy(static card => card.Member!.Cluster).Count() == 1;
         Entry = Array.Find(serving, card => maySwitch || card.Member!.Cluster == Entry?.Member!.Cluster) ?? Entry;
     }
 

@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Joining;
 
 /// <summary>
 /// One process that finds its cluster by itself (joining.md). Its host polls it until it has an <see cref="Id"/>, and then starts a member
-/// with it, which polls it from then on. If the member stops and <see cref="ForcedStop.StartsEmpty"/>, the host starts a new instance.
+/// with it, which polls it from then on. The <see cref="MemberLifecycle"/> decides when it ends, and whether a new one follows.
 /// </summary>
 internal sealed class Instance : ICardHandler, IDisposable
 {
@@ -13,14 +13,22 @@ internal sealed class Instance : ICardHandler, IDisposable
 
     private readonly CardPort _port;
     private readonly Candidate? _candidate;
+    private readonly HashSet<string> _notifiedOfStop = [];
     private long _now;
 
     /// <exception cref="StorageRefusal">The data directory cannot be used.</exception>
     /// <exception cref="NetworkException">The peer address cannot be bound.</exception>
-    public Instance(JoinSettings settings, JoinDirectory directory, INetwork network, IEventLog eventLog, Instant now)
+    public Instance(
+        JoinSettings settings,
+        MemberLifecycle lifecycle,
+        JoinDirectory directory,
+        INetwork network,
+        IEventLog eventLog,
+        Instant now
+    )
     {
         (Settings, Directory, EventLog, _now) = (settings, directory, eventLog, now.Micros);
-        (Stop, Access) = (new InstanceStop(this), new ClusterAccess(this));
+        (Lifecycle, Access) = (lifecycle, new ClusterAccess(this));
         View = new InstanceView(settings, eventLog);
         Clusters = new KnownClusters(directory, eventLog);
         _port = new CardPort(network, this);
@@ -28,6 +36,10 @@ internal sealed class Instance : ICardHandler, IDisposable
         _port.Poll(now);
         if (directory.Id.IsNone)
             _candidate = new Candidate(this, now.Micros);
+        lifecycle.Begin(this);
+        _port.IsSuspended = lifecycle.IsSuspended;
+        if (IsSuspended)
+            directory.Dispose(); // unlocks it for the recovery
     }
 
     public JoinSettings Settings { get; }
@@ -40,7 +52,12 @@ internal sealed class Instance : ICardHandler, IDisposable
 
     public InstanceView View { get; }
 
-    public InstanceStop Stop { get; }
+    public MemberLifecycle Lifecycle { get; }
+
+    public bool IsStopping => Lifecycle.Stage != StopStage.None;
+
+    /// <summary>Gets or sets the writer of a departure's backups, which is <see langword="null"/> without a backup directory.</summary>
+    public IDepartureBackups? Backups { get; set; }
 
     public ClusterAccess Access { get; }
 
@@ -55,7 +72,7 @@ internal sealed class Instance : ICardHandler, IDisposable
     /// <summary>Gets the state in which the instance waits for its member to start.</summary>
     public Candidacy Candidacy =>
         IsSuspended ? Candidacy.Suspended
-        : Stop.HasBegun ? Candidacy.Stopping
+        : IsStopping ? Candidacy.Stopping
         : _candidate?.Candidacy ?? Candidacy.Searching;
 
     /// <summary>Gets the candidate's part, or <see langword="null"/> if the instance has an id.</summary>
@@ -90,13 +107,6 @@ internal sealed class Instance : ICardHandler, IDisposable
 
     public void AcceptCalls(Transport.FrameKind kind, Func<Connection, IConnectionOwner?> accept) => _port.Calls[kind] = accept;
 
-    /// <summary>Suspends an instance that has not been polled, and unlocks its data directory for the recovery.</summary>
-    public void Suspend()
-    {
-        _port.IsSuspended = true;
-        Directory.Dispose();
-    }
-
     /// <summary>Forgets a cluster that an operator has retired, and of which this instance is no member (joining.md §8).</summary>
     public void Forget(ulong retired, ClusterSighting kept)
     {
@@ -128,8 +138,8 @@ internal sealed class Instance : ICardHandler, IDisposable
             managed.Poll(now);
             View.Ask(_port, managed.UrgencyOf, _now);
         }
-        else if (Stop.HasBegun)
-            View.Ask(_port, Stop.UrgencyOf, _now);
+        else if (IsStopping)
+            View.Ask(_port, c => _notifiedOfStop.Add(c.Address) ? Urgency.Urgent : Urgency.Background, _now);
         else if (Id.IsNone)
         {
             _candidate!.Poll(_now);
@@ -150,7 +160,15 @@ internal sealed class Instance : ICardHandler, IDisposable
             Clients = new(Access.Login),
             Sighting = Clusters.Sighting,
         };
-        return Managed?.Describe(card) ?? (Stop.HasBegun ? InstanceStop.Describe(card) : _candidate!.Describe(card));
+        return Managed?.Describe(card) ?? (IsStopping ? DescribeStopping(card) : _candidate!.Describe(card));
+    }
+
+    /// <summary>A stopping candidate has a kind of its own, so that no leader of any release admits it.</summary>
+    private static InstanceCard DescribeStopping(InstanceCard card)
+    {
+        var kind = new InstanceKind("stopping");
+        Mutants.Swap(Mutant.StoppingCandidateAdmitted, ref kind, card.Kind);
+        return card with { IsDeparting = true, Kind = kind };
     }
 
     void ICardHandler.OnCard(string address, InstanceCard card) => View.OnCard(address, card, Directory.Directory, _now);

@@ -3,8 +3,22 @@ using Quorate.Runtime.Sessions;
 
 namespace Quorate.Runtime.Joining;
 
+/// <summary>Writes the backups of a member whose data may end with its process.</summary>
+internal interface IDepartureBackups
+{
+    /// <summary>Starts a backup that supersedes the previous one. The callback learns on the event loop whether it was written.</summary>
+    /// <param name="stalled">The partitions without a quorum, which must not prevent a backup of the others.</param>
+    void Write(bool isFinal, int[] stalled, Action<bool> completed);
+}
+
 /// <summary>Saves the data of a departing member that has no successor, and ends its part of the cluster (joining.md §6.1).</summary>
-internal sealed class LastMember(Instance instance, SessionHost root, GroupHost groups, StoppingPeers peers)
+internal sealed class LastMember(
+    Instance instance,
+    SessionHost root,
+    GroupHost groups,
+    ManagedPeers peers,
+    Func<PendingRepairs> findRepairs
+)
 {
     /// <summary>The time without a linked successor before a provisional backup, and between two of them.</summary>
     private const long ProvisionalMicros = 2_000_000;
@@ -29,21 +43,20 @@ internal sealed class LastMember(Instance instance, SessionHost root, GroupHost 
         : _isSaved ? "another member still served clients during the final backup, so the newest writes may be missing from it"
         : "this member stops without a successor and without a final backup, so the data of the cluster is DISCARDED with the disks of "
             + "its members. To keep it, start them again with their data directories"
-            + (Stop.Backups is null ? ". Set backupDirectory in order to get a final backup" : "");
+            + (instance.Backups is null ? ". Set backupDirectory in order to get a final backup" : "");
 
-    private InstanceStop Stop => instance.Stop;
+    /// <summary>Gets a value indicating whether the final backup has ended, or the member writes none.</summary>
+    public bool HasEndedBackup { get; private set; }
 
     /// <summary>Writes backups while no successor is linked, because the process may be killed at any time.</summary>
     public void BackUpProvisionally(long now)
     {
         _provisionalAt =
             _isWritingProvisional || peers.HasLinkedSuccessor ? Instant.Never : Math.Min(_provisionalAt, now + ProvisionalMicros);
-        if (now < _provisionalAt || !root.Serving || Stop.Backups is not { } backups)
+        if (now < _provisionalAt || !root.Serving || instance.Backups is not { } backups)
             return;
         _isWritingProvisional = true;
-        backups.Write(isFinal: false, instance.Managed!.FindRepairs().FindStalled(), _ =>
-            (_isWritingProvisional, _provisionalAt) = (false, Instant.Never)
-        );
+        backups.Write(isFinal: false, findRepairs().FindStalled(), _ => (_isWritingProvisional, _provisionalAt) = (false, Instant.Never));
     }
 
     /// <summary>Disconnects the clients for good, so that no write is acknowledged after the final backup has begun.</summary>
@@ -53,7 +66,7 @@ internal sealed class LastMember(Instance instance, SessionHost root, GroupHost 
         (_closedAt, _servedAt) = (now, now);
         groups.Gossip?.Retire();
         RefuseClients();
-        Stop.Advance(hasData && Stop.Backups is not null ? StopStage.Closed : StopStage.Finished);
+        HasEndedBackup = !hasData || instance.Backups is null;
     }
 
     /// <summary>Takes the next step after <see cref="Close"/>, and returns whether the member may stop.</summary>
@@ -64,22 +77,18 @@ internal sealed class LastMember(Instance instance, SessionHost root, GroupHost 
         bool awaitsClosing = timeouts == 0 && peers.IsAnyIn(StopStage.Draining, StopStage.Released);
         if (root.Serving)
             _servedAt = now;
-        if (Stop.Stage == StopStage.Closed && !_hasStartedFinal && !awaitsClosing)
+        if (!HasEndedBackup && !_hasStartedFinal && !awaitsClosing)
             WriteFinalBackup();
         bool isNeeded = awaitsClosing || peers.IsAnyIn(StopStage.Closed, StopStage.Closed);
         Mutants.Swap(Mutant.FinalBackupLosesQuorum, ref isNeeded, false);
-        return (Stop.Stage == StopStage.Finished && !isNeeded) || now - _servedAt >= OutageMicros || timeouts >= Departure.MaxTimeouts;
+        return (HasEndedBackup && !isNeeded) || now - _servedAt >= OutageMicros || timeouts >= Departure.MaxTimeouts;
     }
 
     private void WriteFinalBackup()
     {
         (_hasStartedFinal, _mayLackWrites) = (true, peers.IsAnyIn(StopStage.None, StopStage.Released));
-        _stalled = instance.Managed!.FindRepairs().FindStalled();
-        Stop.Backups!.Write(isFinal: true, _stalled, isWritten =>
-        {
-            _isSaved = isWritten;
-            Stop.Advance(StopStage.Finished);
-        });
+        _stalled = findRepairs().FindStalled();
+        instance.Backups!.Write(isFinal: true, _stalled, isWritten => (_isSaved, HasEndedBackup) = (isWritten, true));
     }
 
     private void RefuseClients()

@@ -1,5 +1,3 @@
-using Quorate.Runtime.Membership;
-
 namespace Quorate.Runtime.Joining;
 
 /// <summary>What a managed member announces on its links for the autopilot. A member of release 0.3.0 announces none.</summary>
@@ -8,16 +6,6 @@ namespace Quorate.Runtime.Joining;
 /// <param name="IsWaiting">Whether it waits for absent members to be replaced (joining.md §5.2).</param>
 internal readonly record struct ManagedFact(int Setting, int Target, bool IsWaiting)
 {
-    /// <summary>Gets the fact of this member or a reachable one, and otherwise the default value.</summary>
-    public static ManagedFact Of(Instance instance, PeerView peers, ReplicaId id) =>
-        id == peers.Self ? instance.Managed!.Autopilot.Fact
-        : peers.HasAnnounced(id) ? peers.FactOf(id)!.Value.Managed
-        : default;
-
-    /// <summary>Determines whether this member or a reachable one has been told to stop.</summary>
-    public static bool IsStopping(Instance instance, PeerView peers, ReplicaId id) =>
-        id == peers.Self ? instance.Stop.HasBegun : peers.HasAnnounced(id) && peers.FactOf(id) is { StopStage: not StopStage.None };
-
     public static ManagedFact Read(ref ByteReader r)
     {
         var fact = new ManagedFact(r.Byte(), r.Byte(), r.Bool());

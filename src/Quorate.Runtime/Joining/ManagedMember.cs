@@ -5,7 +5,7 @@ namespace Quorate.Runtime.Joining;
 
 /// <summary>
 /// The part of an <see cref="Instance"/> that accompanies its member. It finds moved peers and other clusters, notices the member's removal,
-/// and runs the departure and the autopilot (joining.md §4.2, §6).
+/// and runs the stop and the autopilot (joining.md §4.2, §6).
 /// </summary>
 internal sealed class ManagedMember
 {
@@ -15,7 +15,6 @@ internal sealed class ManagedMember
     private readonly Instance _instance;
     private readonly Member _member;
     private readonly AutopilotHost _autopilot;
-    private readonly Departure _departure;
     private readonly BootstrapRecord _record;
     private readonly OwnSighting _sighting;
     private ConfigurationAt? _reported;
@@ -25,9 +24,19 @@ internal sealed class ManagedMember
     {
         (_instance, _member, _lifeSeenAt) = (instance, member, member.Now.Micros);
         StartedMillis = member.Now.WallMillis;
-        _autopilot = new AutopilotHost(instance, member);
-        Departures = new KnownDepartures(instance.View, member.PeerView);
-        _departure = new Departure(instance, member, Departures);
+        Peers = new ManagedPeers(instance.Lifecycle, instance.View, member.PeerView, DescribeOwnFact);
+        var groups = member.Groups!;
+        var target = new VoterTarget(
+            instance,
+            member.RootPartition,
+            member.PeerView,
+            Peers,
+            groups.Catalog,
+            groups.Planner.AutopilotRows,
+            member.Notes
+        );
+        _autopilot = new AutopilotHost(instance, member, Peers, target, FindRepairs);
+        Stop = new ManagedStop(instance, member, Peers, FindRepairs);
         _record = BootstrapRecord.Decode(member.Store.Identity.BootstrapState.Span)!;
         _sighting = new OwnSighting(instance, member, _record);
         _sighting.Update(Own, []);
@@ -48,17 +57,9 @@ internal sealed class ManagedMember
     /// <summary>Gets the reason for which the member stops in order to join again, or <see langword="null"/>.</summary>
     public ForcedStop? ForcedStop { get; private set; }
 
-    public bool IsDeparting => _departure.HasBegun;
+    public ManagedStop Stop { get; }
 
-    /// <inheritdoc cref="Departure.HasEnded"/>
-    public bool HasDeparted => _departure.HasEnded;
-
-    /// <inheritdoc cref="Departure.Failure"/>
-    public string? DepartureFailure => _departure.Failure;
-
-    public Departure Departure => _departure;
-
-    public KnownDepartures Departures { get; }
+    public ManagedPeers Peers { get; }
 
     public AutopilotHost Autopilot => _autopilot;
 
@@ -95,11 +96,7 @@ internal sealed class ManagedMember
 
     private bool HasLog => _sighting.HasLog;
 
-    /// <summary>Starts the departure of a member that does not return with its disk.</summary>
-    public void Depart() => _departure.Begin();
-
-    public PendingRepairs FindRepairs() =>
-        new(_instance, _member.Sessions.Configuration, _member.PeerView, _member.Links, _member.Groups!, _member.Health.Survey);
+    private bool IsDeparting => Stop.IsDeparting;
 
     /// <summary>Determines whether a peer's id belongs to another directory, so that it must not have a link (§4.1).</summary>
     public bool IsReplaced(ReplicaId peer, ulong directory)
@@ -109,12 +106,6 @@ internal sealed class ManagedMember
         Mutants.Swap(Mutant.FormerOwnerOfIdAccepted, ref isReplaced, false);
         return isReplaced;
     }
-
-    /// <summary>Determines whether a candidate would take the seat that this member gives it as the leader (§4).</summary>
-    public bool Admits(InstanceCard candidate) =>
-        !Namesakes.Yields
-        && _instance.MayJoin(_instance.Clusters.Sighting!, candidate.Sighting)
-        && _instance.Settings.DescribeLoopbackMix(candidate.Address) is null;
 
     public InstanceCard Describe(InstanceCard card) =>
         card with
@@ -146,7 +137,7 @@ internal sealed class ManagedMember
         bool isUrgent = contact.Answer is { Member: null }
             ? _autopilot.Admissions.NeedsConfirmation(contact) || OwesDial(contact)
             : !_member.Serving || Array.Exists(Newest.Configuration.Members, IsMissing);
-        return isUrgent || _departure.SeeksSuccessor ? Urgency.Urgent : Urgency.Background;
+        return isUrgent || Stop.SeeksSuccessor ? Urgency.Urgent : Urgency.Background;
     }
 
     public void Poll(Instant now)
@@ -164,13 +155,23 @@ internal sealed class ManagedMember
         UpdateAddresses(peers);
         _sighting.Update(Newest, peers);
         Namesakes.Poll(now.Micros);
-        Departures.Update(Newest.Configuration, IsDeparting);
-        _departure.Poll(now.Micros, Newest.Configuration);
+        Peers.Update(Newest.Configuration, IsDeparting);
+        Stop.Poll(now.Micros, Newest.Configuration);
         if (FindReasonToLeave(now.Micros) is { } reason)
             Leave(reason);
         else
             _autopilot.Poll(now.Micros);
     }
+
+    private PendingRepairs FindRepairs() =>
+        new(_member.Sessions.Configuration, Peers, _member.Links, _member.Groups!, _member.Health.Survey);
+
+    private ManagedFact DescribeOwnFact() =>
+        new(
+            _instance.Settings.Voters,
+            _member.Sessions.Leading ? _autopilot.Target.Voters : 0,
+            _autopilot.Readiness.AwaitsReplicas || Stop.HandsOver
+        );
 
     private bool OwesDial(Contact contact) =>
         _member.Sessions.Leading && contact.Answer is { AwaitsDial: true } card && card.Address == contact.Address;
@@ -205,13 +206,13 @@ internal sealed class ManagedMember
 
     private void Leave(string reason)
     {
-        if (HasDeparted || ForcedStop is not null)
+        if (Stop.HasDeparted || ForcedStop is not null)
             return;
         _instance.Clusters.Save();
         _instance.Directory.MarkRemoved();
         if (IsDeparting)
         {
-            _departure.End("this member has left the cluster");
+            Stop.EndDeparture("this member has left the cluster");
             return;
         }
         string line = $"{reason}. Its data is set aside, and it joins again under a new identity";

@@ -5,7 +5,14 @@ using Quorate.Wire;
 namespace Quorate.Runtime.Joining;
 
 /// <summary>Describes the members for the <see cref="Autopilot"/> while this one leads the root (joining.md §5).</summary>
-internal sealed class MemberObserver(Instance instance, Partition root, PeerView peers, GroupHost groups)
+internal sealed class MemberObserver(
+    JoinSettings settings,
+    Partition root,
+    PeerView peers,
+    ManagedPeers announced,
+    GroupHost groups,
+    VoterTarget target
+)
 {
     /// <summary>How long a member must be absent before it is away.</summary>
     private const long AwayMicros = 3_000_000;
@@ -40,14 +47,13 @@ internal sealed class MemberObserver(Instance instance, Partition root, PeerView
 
     /// <summary>Determines whether a standby waits for a leaving member. One without a vote or data may have been due to get them.</summary>
     public bool MustBeReplaced(ConfiguredMember leaving) =>
-        !IsLost(leaving.Id)
-        && (HoldsVoteOrData(leaving) || _lost.Count > 0 || Present.VoterCount < instance.Managed!.Autopilot.Target.Voters);
+        !IsLost(leaving.Id) && (HoldsVoteOrData(leaving) || _lost.Count > 0 || Present.VoterCount < target.Voters);
 
     /// <param name="requests">The candidates that have asked to join.</param>
     public ObservedMember[] Observe(List<Contact> requests, long now)
     {
         _lost.RemoveAll(lost =>
-            instance.Managed!.IsPaused || Present.Find(lost.Id) is not { } m || m.Directory != lost.Directory || IsLinked(m)
+            groups.Catalog.IsPaused || Present.Find(lost.Id) is not { } m || m.Directory != lost.Directory || IsLinked(m)
         );
         return Array.ConvertAll(Present.Members, m => Observe(m, requests, now));
     }
@@ -57,8 +63,8 @@ internal sealed class MemberObserver(Instance instance, Partition root, PeerView
         var observed = new ObservedMember(m.Id, m.Voter, ConditionOf(m, requests, now))
         {
             IsLeader = m.Id == peers.Self,
-            IsStopping = ManagedFact.IsStopping(instance, peers, m.Id),
-            IsDeparting = instance.Managed!.Departures.Contains(m),
+            IsStopping = announced.IsStopping(m.Id),
+            IsDeparting = announced.IsDeparting(m),
             Zone = Labels.ValueOf(peers.LabelsOf(m.Id), Labels.Zone),
         };
         return observed.IsStaying
@@ -79,14 +85,13 @@ internal sealed class MemberObserver(Instance instance, Partition root, PeerView
             return m.Id == peers.Self || root.Membership.CaughtUp(m.Id, root.Sessions.Now)
                 ? MemberCondition.Healthy
                 : MemberCondition.Behind;
-        if (instance.Managed!.IsPaused)
+        if (groups.Catalog.IsPaused)
             return MemberCondition.Absent;
         long awayMicros = HoldsVoteOrData(m) ? AwayMicros : StartMicros;
         Mutants.Swap(Mutant.StartingLearnerEvicted, ref awayMicros, AwayMicros);
         bool isAway = now - seenAt >= awayMicros;
         if (
-            !IsLost(m.Id)
-            && (now - seenAt >= instance.Settings.ReplaceAfterMicros || IsDisplaced(m, requests) || (isAway && IsAwaited(m, requests)))
+            !IsLost(m.Id) && (now - seenAt >= settings.ReplaceAfterMicros || IsDisplaced(m, requests) || (isAway && IsAwaited(m, requests)))
         )
             _lost.Add((m.Id, m.Directory));
         Mutants.Swap(Mutant.AwayVoterKeepsVote, ref isAway, false);
@@ -104,10 +109,10 @@ internal sealed class MemberObserver(Instance instance, Partition root, PeerView
     /// <summary>Determines whether a new instance cannot become ready until an absent member is replaced (joining.md §5.2).</summary>
     private bool IsAwaited(ConfiguredMember absent, List<Contact> requests)
     {
-        bool isFull = Present.Members.Length - _lost.Count >= instance.Managed!.Autopilot.Admissions.MaxMembers;
+        bool isFull = Present.Members.Length - _lost.Count >= target.MaxMembers;
         bool isAwaited =
             (isFull && requests.Exists(static c => c.Card!.IsWaiting))
-            || (Array.Exists(Present.Members, m => ManagedFact.Of(instance, peers, m.Id).IsWaiting) && HoldsVoteOrData(absent));
+            || (Array.Exists(Present.Members, m => announced.FactOf(m.Id).IsWaiting) && HoldsVoteOrData(absent));
         Mutants.Swap(Mutant.AwaitedMemberNotLost, ref isAwaited, false);
         return isAwaited;
     }

@@ -1,6 +1,5 @@
 using Quorate.Runtime.Groups;
 using Quorate.Runtime.Health;
-using Quorate.Runtime.Membership;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Joining;
@@ -11,24 +10,16 @@ namespace Quorate.Runtime.Joining;
 /// </summary>
 internal sealed class PendingRepairs
 {
-    private readonly Instance _instance;
-    private readonly PeerView _peers;
+    private readonly ManagedPeers _peers;
     private readonly GroupHost _groups;
     private readonly ClusterSurvey _survey;
     private readonly ClusterConfiguration _root;
 
-    public PendingRepairs(
-        Instance instance,
-        ClusterConfiguration root,
-        PeerView peers,
-        PeerLinks links,
-        GroupHost groups,
-        ClusterSurvey survey
-    )
+    public PendingRepairs(ClusterConfiguration root, ManagedPeers peers, PeerLinks links, GroupHost groups, ClusterSurvey survey)
     {
-        (_instance, _root, _peers, _groups, _survey) = (instance, root, peers, groups, survey);
+        (_root, _peers, _groups, _survey) = (root, peers, groups, survey);
         Absent = [.. _root.Members.Select(static m => m.Id).Where(id => id != peers.Self && !links.IsAlive(id))];
-        Leaving = [.. _root.Members.Where(m => Absent.Contains(m.Id) || IsDeparting(m) || IsStopping(m)).Select(static m => m.Id)];
+        Leaving = [.. _root.Members.Where(m => Absent.Contains(m.Id) || peers.IsDeparting(m) || IsStopping(m)).Select(static m => m.Id)];
     }
 
     /// <summary>Gets the members that are linked with no member.</summary>
@@ -86,11 +77,9 @@ internal sealed class PendingRepairs
         return canMove;
     }
 
-    private bool IsDeparting(ConfiguredMember m) => _instance.Managed!.Departures.Contains(m);
-
     private bool IsStopping(ConfiguredMember m)
     {
-        bool isStopping = ManagedFact.IsStopping(_instance, _peers, m.Id);
+        bool isStopping = _peers.IsStopping(m.Id);
         Mutants.Swap(Mutant.ReadyBesideStoppingMember, ref isStopping, false);
         return isStopping;
     }
@@ -101,6 +90,6 @@ internal sealed class PendingRepairs
             Leaving.Contains(m.Id) ? MemberCondition.Lost
             : m.Id != _peers.Self && _survey.IsBehindInRoot(m.Id) ? MemberCondition.Behind
             : MemberCondition.Healthy;
-        return new ObservedMember(m.Id, m.Voter, condition) { IsDeparting = IsDeparting(m) };
+        return new ObservedMember(m.Id, m.Voter, condition) { IsDeparting = _peers.IsDeparting(m) };
     }
 }

@@ -1,14 +1,19 @@
 using Quorate.Runtime.Health;
-using Quorate.Runtime.Membership;
 using Quorate.Runtime.Sessions;
 
 namespace Quorate.Runtime.Joining;
 
 /// <summary>
-/// Turns the stop of a member with a persistent disk into a departure, if a quorum needs the member and a successor has just started
+/// Decides whether a member with a persistent disk departs at its stop, because a quorum needs it and a successor has just started
 /// (joining.md §5.3).
 /// </summary>
-internal sealed class PersistentStop(Instance instance, SessionHost sessions, PeerView peers, HealthMonitor monitor, IEventLog eventLog)
+internal sealed class PersistentStop(
+    Instance instance,
+    SessionHost sessions,
+    ManagedPeers peers,
+    HealthMonitor monitor,
+    Func<PendingRepairs> findRepairs
+)
 {
     /// <summary>How long a new instance counts as a successor.</summary>
     public const long SuccessorMicros = 600_000_000;
@@ -22,9 +27,6 @@ internal sealed class PersistentStop(Instance instance, SessionHost sessions, Pe
 
     /// <summary>Gets a value indicating whether the member must keep running, because it may still have to depart.</summary>
     public bool IsUndecided => _decideAt != Instant.Never;
-
-    /// <summary>Gets a value indicating whether the stop has become a departure.</summary>
-    public bool HandsOver { get; private set; }
 
     private ClusterConfiguration Present => sessions.Configuration;
 
@@ -44,34 +46,27 @@ internal sealed class PersistentStop(Instance instance, SessionHost sessions, Pe
     public void Begin(long now)
     {
         NoteInstances(now);
-        if (FindSuccessors(now).Any() && !instance.Managed!.IsPaused)
+        if (FindSuccessors(now).Any())
             _decideAt = now + ListenMicros;
     }
 
-    public void Poll(long now)
+    /// <summary>Watches for successors, and decides when the time for listening has passed.</summary>
+    public bool MustDepart(long now)
     {
         NoteInstances(now);
         if (now < _decideAt)
-            return;
+            return false;
         _decideAt = Instant.Never;
-        bool mustHandOver = !instance.Managed!.IsDeparting && MustHandOver(now);
+        bool mustHandOver = MustHandOver(now);
         Mutants.Swap(Mutant.StopIgnoresRepairs, ref mustHandOver, false);
-        if (!mustHandOver)
-            return;
-        HandsOver = true;
-        eventLog.Log(
-            LogEvent.Configuration,
-            Severity.Info,
-            "this stop would cost a quorum, and a new instance can take this member's place"
-        );
-        instance.Managed.Depart();
+        return mustHandOver;
     }
 
     private void NoteInstances(long now)
     {
         var others = Others.ToList();
         foreach (var (directory, id) in others)
-            if (!_successorUntil.ContainsKey(directory) || ManagedFact.Of(instance, peers, id).IsWaiting)
+            if (!_successorUntil.ContainsKey(directory) || peers.FactOf(id).IsWaiting)
                 _successorUntil[directory] = monitor.Readiness.HasCaughtUp ? now + SuccessorMicros : now;
         foreach (var (directory, _) in _successorUntil.Where(known => known.Value + SuccessorMicros < now).ToArray())
             if (!others.Exists(other => other.Directory == directory))
@@ -83,7 +78,7 @@ internal sealed class PersistentStop(Instance instance, SessionHost sessions, Pe
 
     private bool MustHandOver(long now)
     {
-        var repairs = instance.Managed!.FindRepairs();
+        var repairs = findRepairs();
         var survey = monitor.Survey;
         var root = survey.OfRoot();
         ReplicaId[] successors = [.. FindSuccessors(now).Except(repairs.Leaving)];

@@ -1,15 +1,23 @@
+using Quorate.Runtime.Groups;
 using Quorate.Runtime.Health;
-using Quorate.Runtime.Membership;
 
 namespace Quorate.Runtime.Joining;
 
 /// <summary>Keeps a starting member unready until the members that leave have been replaced (joining.md §5.2).</summary>
-internal sealed class SuccessorReadiness(Instance instance, Partition root, PeerView peers, EarlierLeader earlierLeader)
+internal sealed class SuccessorReadiness(
+    Instance instance,
+    Partition root,
+    ManagedPeers peers,
+    ICatalog catalog,
+    VoterTarget target,
+    EarlierLeader earlierLeader,
+    Func<PendingRepairs> findRepairs
+)
 {
     /// <summary>Gets a value indicating whether the member waited for replicas at the last evaluation.</summary>
     public bool AwaitsReplicas { get; private set; }
 
-    private ManagedFact Leader => ManagedFact.Of(instance, peers, root.Status.Leader);
+    private ManagedFact Leader => peers.FactOf(root.Status.Leader);
 
     /// <summary>Gets a value indicating whether the leader replaces absent members within seconds, unlike one of release 0.3.0.</summary>
     private bool IsLeaderPrompt => Leader.Setting > 0;
@@ -17,8 +25,8 @@ internal sealed class SuccessorReadiness(Instance instance, Partition root, Peer
     public void Poll(long now)
     {
         bool needsRemoval =
-            instance.Directory.IsNew && root.Sessions.Serving && !IsLeaderPrompt && !instance.Managed!.IsPaused && Evaluate() is not null;
-        earlierLeader.Poll(needsRemoval ? instance.Managed!.FindRepairs().FindRemovable() : ReplicaId.None, now);
+            instance.Directory.IsNew && root.Sessions.Serving && !IsLeaderPrompt && !catalog.IsPaused && Evaluate() is not null;
+        earlierLeader.Poll(needsRemoval ? findRepairs().FindRemovable() : ReplicaId.None, now);
     }
 
     /// <summary>Describes what the serving member waits for, or returns <see langword="null"/>.</summary>
@@ -27,7 +35,7 @@ internal sealed class SuccessorReadiness(Instance instance, Partition root, Peer
         bool isNew = instance.Directory.IsNew;
         if (isNew && root.Sessions.ConfigurationIndex < instance.Directory.AdmittedAt)
             return "the log up to this member's admission";
-        var repairs = instance.Managed!.FindRepairs();
+        var repairs = findRepairs();
         int[] partitions = isNew ? repairs.FindReplicasToMove() : [];
         Mutants.Swap(Mutant.ReadyBeforeReplicasMove, ref partitions, []);
         AwaitsReplicas = partitions.Length > 0;
@@ -45,16 +53,15 @@ internal sealed class SuccessorReadiness(Instance instance, Partition root, Peer
 
     private bool AwaitsVotes(PendingRepairs repairs, bool isNew)
     {
-        var managed = instance.Managed!;
-        bool applies = isNew || (IsLeaderPrompt && !managed.IsPaused);
+        bool applies = isNew || (IsLeaderPrompt && !catalog.IsPaused);
         Mutants.Swap(Mutant.ReadyBeforeVotesMove, ref applies, false);
-        return applies && repairs.HasVotesToMove(IsLeaderPrompt ? managed.Autopilot.Target.Voters : earlierLeader.Voters);
+        return applies && repairs.HasVotesToMove(IsLeaderPrompt ? target.Voters : earlierLeader.Voters);
     }
 
     private string Explain(PendingRepairs repairs) =>
         (repairs.Leaving.Length == 0 ? "" : $" in place of {ListFormat.Members(repairs.Leaving)}")
         + (
-            instance.Managed!.IsPaused ? $", but {Autopilot.Paused}"
+            catalog.IsPaused ? $", but {Autopilot.Paused}"
             : !IsLeaderPrompt && repairs.Absent is [var absent, ..]
                 ? $". If member {absent.Value} does not return, run `quorate members remove {absent.Value}`"
             : ""

@@ -11,6 +11,7 @@ internal sealed class VoterTarget(
     Instance instance,
     Partition root,
     PeerView peers,
+    ManagedPeers announced,
     ICatalog catalog,
     AutopilotRows rows,
     IEventLog eventLog
@@ -27,6 +28,9 @@ internal sealed class VoterTarget(
         Recorded.Voters is > 0 and var recorded ? recorded
         : _inherited > 0 ? _inherited
         : Infer();
+
+    /// <summary>Gets the number of staying members beyond which candidates stand by.</summary>
+    public int MaxMembers => Math.Max(instance.Settings.MaxMembers, Voters);
 
     private int Setting => instance.Settings.Voters;
 
@@ -53,7 +57,7 @@ internal sealed class VoterTarget(
         }
         else if (root.Sessions.Serving && root.Status.Leader != peers.Self && peers.HasAnnounced(root.Status.Leader))
         {
-            var leader = ManagedFact.Of(instance, peers, root.Status.Leader);
+            var leader = announced.FactOf(root.Status.Leader);
             if (leader is not { Setting: > 0, Target: 0 }) // a new leader has yet to announce it
                 _inherited = leader.Target;
         }
@@ -89,7 +93,7 @@ internal sealed class VoterTarget(
     private int Infer()
     {
         var voters = Array.FindAll(Present.Members, static m => m.Voter || m.Returning);
-        bool isHandover = voters.Length % 2 == 0 && Array.Exists(voters, instance.Managed!.Departures.Contains);
+        bool isHandover = voters.Length % 2 == 0 && Array.Exists(voters, announced.IsDeparting);
         int present = Math.Min(isHandover ? voters.Length - 1 : voters.Length, Limits.MaxVoters);
         Mutants.Swap(Mutant.FirstTargetFromSetting, ref present, 0);
         return Math.Max(present, Setting);
@@ -97,7 +101,7 @@ internal sealed class VoterTarget(
 
     private VoterTargetRow WithSharedSetting(VoterTargetRow row)
     {
-        bool isShared = Array.TrueForAll(Present.Members, m => ManagedFact.Of(instance, peers, m.Id).Setting == Setting);
+        bool isShared = Array.TrueForAll(Present.Members, m => announced.FactOf(m.Id).Setting == Setting);
         Mutants.Swap(Mutant.TargetFromOneSetting, ref isShared, true);
         bool isNew = Setting != row.Setting;
         Mutants.Swap(Mutant.SettingsUndoTargetCommand, ref isNew, true);

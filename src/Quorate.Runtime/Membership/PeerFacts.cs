@@ -72,7 +72,7 @@ internal readonly record struct PeerFact(
     /// <summary>Gets a value indicating whether the member is departing (joining.md §6).</summary>
     public bool IsDeparting { get; init; }
 
-    public Joining.StopStage StopStage { get; init; }
+    public StopStage StopStage { get; init; }
 
     /// <summary>Gets a value indicating whether the member is far behind in the root (<see cref="OwnLag"/>).</summary>
     public bool IsBehind { get; init; }
@@ -240,7 +240,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
     public void AnnounceDeparture() => Update(_own with { IsDeparting = true });
 
-    public void Announce(Joining.StopStage stage) => Update(_own with { StopStage = stage });
+    public void Announce(StopStage stage) => Update(_own with { StopStage = stage });
 
     public void AnnounceBehind(bool isBehind) => Update(_own with { IsBehind = isBehind });
 
@@ -351,7 +351,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             Write(w, Tag.FullGroup, group);
         if (_own.IsDeparting)
             Write(w, Tag.IsDeparting, 1);
-        if (_own.StopStage != Joining.StopStage.None)
+        if (_own.StopStage != StopStage.None)
             Write(w, Tag.StopStage, (ulong)_own.StopStage);
         if (_own.IsBehind)
             Write(w, Tag.IsBehind, 1);
@@ -372,7 +372,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             Tag.Memory => fact with { Memory = (MemoryLevel)Math.Min(r.UInt64(), (ulong)MemoryLevel.Exhausted) },
             Tag.FullGroup when fact.FullGroups.Length < GroupRow.MaxGroups => fact with { FullGroups = [.. fact.FullGroups, Text(ref r)] },
             Tag.IsDeparting => fact with { IsDeparting = r.UInt64() != 0 },
-            Tag.StopStage => fact with { StopStage = (Joining.StopStage)Math.Min(r.UInt64(), (ulong)Joining.StopStage.Finished) },
+            Tag.StopStage => fact with { StopStage = (StopStage)Math.Min(r.UInt64(), (ulong)StopStage.Finished) },
             Tag.IsBehind => fact with { IsBehind = r.UInt64() != 0 },
             Tag.Autopilot => fact with { Autopilot = Text(ref r) },
             Tag.Managed => fact with { Managed = Joining.ManagedFact.Read(ref r) },

@@ -219,14 +219,7 @@ internal sealed class Fleet : IMemberWorld
             throw new BreachException("LastCopyKept", EndOfLog());
     }
 
-    /// <summary>A member that was removed starts again in the same process, as a candidate.</summary>
-    public void OnStopped(SimMember member)
-    {
-        bool joinsAgain = member.Member.ForcedStop is { StartsEmpty: true };
-        member.Kill();
-        if (joinsAgain)
-            member.Start();
-    }
+    public void OnStopped(SimMember member) => ((SimInstance)member).EndInstance();
 
     /// <summary>Expects a new cluster, because all disks are lost.</summary>
     public void ForgetCluster()

@@ -1,3 +1,4 @@
+using Quorate.Runtime;
 using Quorate.Runtime.Joining;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
@@ -11,7 +12,9 @@ internal sealed class SimInstance(Fleet fleet, int number, SimClock clock, SimDi
 {
     private const long ResolveMicros = 1_000_000;
 
+    private readonly Queue<LifecycleInput> _inputs = new();
     private long _nextResolve;
+    private bool _startsAgain;
 
     public required JoinSettings Settings { get; set; }
 
@@ -29,24 +32,62 @@ internal sealed class SimInstance(Fleet fleet, int number, SimClock clock, SimDi
     /// <summary>Gets a value indicating whether it was told to stop.</summary>
     public bool IsStopping { get; private set; }
 
-    /// <summary>Stops gracefully, as on SIGTERM.</summary>
-    public void Stop()
+    /// <summary>Gets or sets the writer of the backups of its departures.</summary>
+    public IDepartureBackups? Backups
     {
-        IsStopping = true;
-        if (!IsMember)
-            Kill();
+        get;
+        set
+        {
+            field = value;
+            Instance?.Backups = value;
+        }
+    }
+
+    /// <summary>Gets the failure with which its last process has exited, if any.</summary>
+    public Exception? Failure { get; private set; }
+
+    /// <summary>Stops gracefully, as on SIGTERM without an application, or when the application has stopped.</summary>
+    public void Stop() => BeginStop(LifecycleInput.ApplicationEnded);
+
+    /// <summary>Begins the stop of an application, which needs the cluster until <see cref="Stop"/>.</summary>
+    public void Drain() => BeginStop(LifecycleInput.StopBegan);
+
+    /// <summary>Passes an input to the lifecycle. A member gets it in its next turn.</summary>
+    public void Send(LifecycleInput input)
+    {
+        _inputs.Enqueue(input);
+        if (Alive && !IsMember)
+            Deliver();
         WakeAfter(1);
+    }
+
+    /// <summary>Ends the instance, and does what the lifecycle decides.</summary>
+    public void EndInstance()
+    {
+        (_startsAgain, Failure) = Lifecycle.End(null);
+        var last = Instance!.Access.Entry;
+        Kill();
+        if (!_startsAgain)
+            return;
+        Start();
+        if (Lifecycle.Stage == StopStage.Draining && last is not null)
+            Instance.Access.Continue(last, Now.Micros);
     }
 
     protected override void Boot()
     {
+        if (!_startsAgain)
+        {
+            (Lifecycle, IsStopping, Failure) = (new(), false, null);
+            _inputs.Clear();
+        }
         if (!Network.Powered)
             Network.PowerOn();
         var settings = Settings with { Address = PeerAddress, ListenAddress = PeerAddress };
-        Instance = new Instance(settings, JoinDirectory.Open(Disk, Storage, Seed), Network, this, Now);
-        (IsStopping, _nextResolve) = (false, 0);
-        if (!Instance.Id.IsNone)
-            base.Boot();
+        Instance = new Instance(settings, Lifecycle, JoinDirectory.Open(Disk, Storage, Seed), Network, this, Now) { Backups = Backups };
+        (_startsAgain, _nextResolve) = (false, 0);
+        if (Instance is { Id.IsNone: false, IsSuspended: false })
+            StartMember();
         WakeAfter(0);
     }
 
@@ -66,21 +107,29 @@ internal sealed class SimInstance(Fleet fleet, int number, SimClock clock, SimDi
                 new([.. fleet.Discovery(this).Select(address => (address, fleet.Source))], Backup: Backup) { Notices = fleet.Notices }
             );
         }
+        Deliver();
         if (IsMember)
-            MemberTurn();
-        else
+            base.Turn();
+        else if (Alive)
             CandidateTurn();
     }
 
-    private void MemberTurn()
+    private void BeginStop(LifecycleInput input)
     {
-        if (IsStopping && Settings.IsDisposable)
-            Instance!.Managed!.Depart();
-        if (IsStopping)
-            Instance!.Stop.Advance(StopStage.Released);
-        if (IsStopping && Instance!.Managed!.Departure.MayStop())
-            Retire();
-        base.Turn();
+        IsStopping = true;
+        if (Settings.IsDisposable)
+            _inputs.Enqueue(LifecycleInput.DiskWillNotReturn);
+        Send(input);
+    }
+
+    private void Deliver()
+    {
+        while (_inputs.TryDequeue(out var input))
+            Lifecycle.Accept(input);
+        if (IsMember)
+            RetireIfDue();
+        else if (Lifecycle.MustEnd)
+            EndInstance();
     }
 
     private void CandidateTurn()
@@ -88,11 +137,11 @@ internal sealed class SimInstance(Fleet fleet, int number, SimClock clock, SimDi
         Network.Dispatch();
         Instance!.Poll(Now);
         Network.Collect();
-        if (!Instance.Id.IsNone)
+        if (Instance is { Id.IsNone: false, IsSuspended: false })
         {
             fleet.OnAdmitted(this);
             if (Alive)
-                base.Boot();
+                StartMember();
         }
         else
             WakeAt(Clock.WorldOf(Instance.NextWake) + 1);

@@ -27,8 +27,6 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 
     // Less than half of the shortest session timeout (sessions.md §6.2).
     public const long DefaultServeMicros = 400_000;
-    private const long HandOverMicros = 2_000_000,
-        CloseMicros = 1_000_000;
     public const int LongestTimeoutMillis = 20_000;
     private const int PeerPort = 7101,
         ClientPort = 2181;
@@ -39,8 +37,6 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     private readonly HashSet<Partition> _watched = []; // includes those of earlier processes
     private readonly List<(int Partition, Exception Thrown)> _broken = []; // in this turn
     private bool _observed;
-    private long _retiringUntil,
-        _closingUntil;
 
     public SimMember(IMemberWorld world, int number, SimClock clock, SimDisk disk, ulong seed)
         : base(world.Schedule, number, clock, disk)
@@ -96,6 +92,9 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 
     /// <summary>Gets the labels of its next start.</summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];
+
+    /// <summary>Gets the lifecycle of the process that is running or last ran.</summary>
+    public MemberLifecycle Lifecycle { get; protected set; } = new();
 
     protected IRandomSource Seed => _seed;
 
@@ -229,18 +228,29 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         }
     }
 
-    /// <summary>Stops gracefully, as <c>MemberTurn</c> does on SIGTERM: it hands over leadership, disconnects, flushes and exits.</summary>
+    /// <summary>Stops a member with a fixed list gracefully, as SIGTERM does.</summary>
     public void Retire()
     {
-        if (_retiringUntil != 0)
+        Lifecycle.Accept(LifecycleInput.ApplicationEnded);
+        RetireIfDue();
+    }
+
+    protected void RetireIfDue()
+    {
+        if (!Lifecycle.TryRetire(Member, Now.Micros))
             return;
         Note(Severity.Info, "is told to stop");
-        _retiringUntil = Now.Micros + HandOverMicros;
         Member.Retire();
         WakeAfter(1);
     }
 
     protected override void Boot()
+    {
+        Lifecycle = new();
+        StartMember();
+    }
+
+    protected void StartMember()
     {
         if (!Network.Powered)
             Network.PowerOn();
@@ -249,7 +259,6 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         SeeBroken();
         _member = member;
         _observed = false;
-        _retiringUntil = _closingUntil = 0;
         LedTerm = 0;
         ShownRole = default;
         SeenApplied = 0;
@@ -280,17 +289,8 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         Network.Collect();
         IsWorking = false;
         TurnChecker.Check(Number, member.Meter, EntryBytes, Network.ConnectionsRead);
-        if (member.ForcedStop is { } forced)
-        {
-            Note(Severity.Error, $"stops: {forced.Message}");
-            _world.OnStopped(this);
+        if (!TryContinue(now))
             return;
-        }
-        if (_retiringUntil != 0 && HasStopped(now))
-        {
-            _world.OnStopped(this);
-            return;
-        }
         if (!_observed && member.Host is { } host)
         {
             host.Observe(this);
@@ -301,8 +301,8 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         if (member.History.ConflictCount > 0 && _world.Digests is { AllowsConflicts: false, AllowsFalseReports: false })
             throw new BreachException("NoFalseConflict", $"n{Number}: {string.Join("; ", member.History.Describe())}");
         _world.OnTurn(this);
-        if (_retiringUntil != 0)
-            wake = Math.Min(wake, _closingUntil != 0 ? _closingUntil : Math.Min(_retiringUntil, now.Micros + 10_000));
+        if (Lifecycle.Deadline != Instant.Never)
+            wake = Math.Min(wake, member.IsClosing ? Lifecycle.Deadline : Math.Min(Lifecycle.Deadline, now.Micros + 10_000));
         WakeAt(Math.Max(_world.Schedule.NowMicros + 10, Clock.WorldOf(wake)));
         WatchDisk();
     }
@@ -325,16 +325,20 @@ internal class SimMember : SimMachine, IFrontendFactory, IApplyObserver
             _world.OnBroken(this, partition, thrown);
     }
 
-    private bool HasStopped(Instant now)
+    /// <summary>Performs the next step of the lifecycle, and returns whether the member still runs.</summary>
+    private bool TryContinue(Instant now)
     {
-        if (_closingUntil != 0)
-            return _member!.Closed || now.Micros >= _closingUntil;
-        if (!_member!.Retired && now.Micros < _retiringUntil)
-            return false;
-        _closingUntil = now.Micros + CloseMicros;
-        _member.BeginClose();
-        WakeAfter(1);
-        return false;
+        var step = Lifecycle.AfterTurn(Member, now.Micros);
+        if (step == LifecycleStep.Close)
+        {
+            Member.BeginClose();
+            WakeAfter(1);
+        }
+        if (Member.ForcedStop is { } forced && step == LifecycleStep.End)
+            Note(Severity.Error, $"stops: {forced.Message}");
+        if (step == LifecycleStep.End)
+            _world.OnStopped(this);
+        return step != LifecycleStep.End;
     }
 
     /// <summary>PBFT needs larger entries, because a new-view record holds a quorum's messages about a whole window.</summary>

@@ -5,10 +5,9 @@ namespace Quorate.Hosting;
 
 /// <summary>Drives an instance on the event loop: as a candidate until it has an id, and then through its member's turn.</summary>
 /// <param name="startMember">Opens and starts the member.</param>
-internal sealed class InstanceTurn(Instance instance, Func<MemberTurn> startMember) : IPollable
+internal sealed class InstanceTurn(Instance instance, Func<MemberTurn> startMember, Action stopLoop) : IPollable
 {
     private MemberTurn? _member;
-    private bool _isStopped;
     private volatile Candidacy? _candidacy = instance.Candidacy;
     private long _polledAt = BootClock.Micros();
 
@@ -33,19 +32,6 @@ internal sealed class InstanceTurn(Instance instance, Func<MemberTurn> startMemb
         return _member is not null;
     }
 
-    /// <summary>Begins a graceful stop. A candidate holds nothing, so its loop ends at once.</summary>
-    /// <param name="isForGood">Whether the member does not return with its disk, and therefore departs first.</param>
-    public void Stop(EventLoop loop, bool isForGood)
-    {
-        _isStopped = _member is null;
-        if (isForGood)
-            instance.Managed?.Depart();
-        if (_member is null)
-            loop.Stop();
-        else
-            _member.Retire();
-    }
-
     public void BeginTurn(Instant now)
     {
         if (_member is null)
@@ -58,8 +44,11 @@ internal sealed class InstanceTurn(Instance instance, Func<MemberTurn> startMemb
     {
         if (_member is not null)
             return _member.Poll(now);
-        if (_isStopped)
+        if (instance.Lifecycle.MustEnd)
+        {
+            stopLoop();
             return Instant.Never; // it must not take a seat in its last turn
+        }
         instance.Poll(now);
         if (TryStartMember())
             return now.Micros;

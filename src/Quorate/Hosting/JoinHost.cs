@@ -1,4 +1,5 @@
 using System.Net;
+using Quorate.Runtime;
 using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Joining;
 using Quorate.Storage;
@@ -42,13 +43,13 @@ internal sealed class JoinHost
 
     /// <summary>Opens the data directory and the peer port.</summary>
     /// <param name="peers">The network with the members' TLS, or <see langword="null"/> if they have none.</param>
-    public Instance Open(SocketNetwork network, INetwork? peers, IDisk disk, IEventLog eventLog)
+    public Instance Open(MemberLifecycle lifecycle, SocketNetwork network, INetwork? peers, IDisk disk, IEventLog eventLog)
     {
         new Recovery.RecoveryDirectory(_options.Data, eventLog).Complete(disk);
         var directory = JoinDirectory.Open(disk, Storage, new SystemSeed());
         try
         {
-            return new Instance(Settings, directory, peers ?? network, eventLog, BootClock.Now());
+            return new Instance(Settings, lifecycle, directory, peers ?? network, eventLog, BootClock.Now());
         }
         catch
         {

@@ -87,10 +87,10 @@ internal sealed class MemberRunner : IAsyncDisposable
         _kind = kind;
         Options = options;
         _log = new EventLogWriter(logger, () => options.Id);
-        Lifecycle = new LifecycleLog(options, EventLog);
+        LifecycleLog = new LifecycleLog(options, EventLog);
         Suspension = new(this);
         _host = new(EventLog);
-        Stop = new StopRequest(options, EventLog);
+        Stop = new StopRequest(options, EventLog, Post);
         Http = options.Http == "none" ? "" : options.Http;
     }
 
@@ -102,7 +102,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     public QuorateOptions Options { get; }
     public EventLogQueue EventLog { get; } = new();
 
-    public LifecycleLog Lifecycle { get; }
+    public LifecycleLog LifecycleLog { get; }
 
     public StopRequest Stop { get; }
 
@@ -209,7 +209,7 @@ internal sealed class MemberRunner : IAsyncDisposable
             throw new QuorateConfigurationException(small);
         _began = BootClock.Micros();
         _log.Start(EventLog); // started early, so that a long recovery logs its progress
-        Lifecycle.Begin(members);
+        LifecycleLog.Begin(members);
         try
         {
             Open();
@@ -225,7 +225,7 @@ internal sealed class MemberRunner : IAsyncDisposable
                 throw HeapLimit.Explain(error)!;
             throw;
         }
-        Lifecycle.Opened(_disk!.BootId);
+        LifecycleLog.Opened(_disk!.BootId);
         _hasStarted = true;
         _eventLoop!.Start();
         _ = Ticker.Start("quorate-watch", Watch, Ended, EventLog);
@@ -254,17 +254,19 @@ internal sealed class MemberRunner : IAsyncDisposable
             return;
         }
         _kind.OpenCandidate();
-        var instance = Join.Open(_network, Tls?.ForMembers(_network), _disk, EventLog);
+        var instance = Join.Open(Stop.Lifecycle, _network, Tls?.ForMembers(_network), _disk, EventLog);
         _kind.Prepare(instance);
         Suspension.Attach(instance);
         if (Stop.IsDraining && Instance?.Access.Entry is { } last)
             instance.Access.Continue(last, BootClock.Micros());
         Options.Id = 0;
-        _instance = new InstanceTurn(instance, () => StartMember(OpenMember())) { StoodBy = () => _ready.Complete() };
+        _instance = new InstanceTurn(instance, () => StartMember(OpenMember()), () => _eventLoop!.Stop())
+        {
+            StoodBy = () => _ready.Complete(),
+        };
         _eventLoop = NewEventLoop(_instance, "quorate");
         _turn = null; // releases the data of a former member
         _instance.TryStartMember();
-        Stop.ApplyTo(instance);
     }
 
     private EventLoop NewEventLoop(IPollable pollable, string name) =>
@@ -303,15 +305,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     }
 
     /// <summary>Begins the stop and any departure, but keeps running for the application until <see cref="StopAsync"/>.</summary>
-    public async Task DrainAsync()
-    {
-        if (_eventLoop is null || _ended.Task.IsCompleted)
-            return;
-        var deciding = Stop.BeginAsync(hasApplication: true);
-        RequestStop(); // Kubernetes may take long to answer
-        await deciding.ConfigureAwait(false);
-        RequestStop();
-    }
+    public Task DrainAsync() => _eventLoop is null || _ended.Task.IsCompleted ? Task.CompletedTask : Stop.DrainAsync();
 
     /// <summary>Flushes pending writes and stops the member. Idempotent.</summary>
     public async Task StopAsync()
@@ -321,36 +315,13 @@ internal sealed class MemberRunner : IAsyncDisposable
             _ended.TrySetResult(null);
             return;
         }
-        Lifecycle.Stopping("shutdown requested");
+        LifecycleLog.Stopping("shutdown requested");
         if (!_ended.Task.IsCompleted)
-            await Stop.BeginAsync(hasApplication: false).ConfigureAwait(false);
-        Stop.Release();
-        RequestStop();
+            await Stop.BeginAsync().ConfigureAwait(false);
+        Stop.Send(LifecycleInput.ApplicationEnded);
         await _ended.Task.ConfigureAwait(false);
         await _files.ConfigureAwait(false);
         await _log.FinishAsync(ShutdownTimeout).ConfigureAwait(false);
-    }
-
-    /// <summary>Stops the present instance without a departure, so that the next one opens suspended or resumed.</summary>
-    public void EndInstance()
-    {
-        var (loop, instance) = (_eventLoop!, _instance!);
-        loop.Post(() => instance.Stop(loop, isForGood: false));
-    }
-
-    private void RequestStop()
-    {
-        var loop = _eventLoop!;
-        if (_instance is not null)
-            loop.Post(() =>
-            {
-                bool isReleased = Stop.IsReleased;
-                Stop.ApplyTo(_instance.Instance);
-                if (isReleased)
-                    _instance.Stop(loop, Stop.IsForGood);
-            });
-        else if (Stop.IsReleased && _turn is { Ended: false } turn)
-            loop.Post(turn.Retire);
     }
 
     public async ValueTask DisposeAsync()
@@ -437,20 +408,23 @@ internal sealed class MemberRunner : IAsyncDisposable
         failure = HeapLimit.Explain(failure);
         try
         {
-            if (CloseAndJoinAgain(ref failure))
+            CloseInstance(failure);
+            Stop.Deliver();
+            var result = Stop.Lifecycle.End(failure);
+            failure = result.StartsAgain ? JoinAgain() : result.Failure;
+            if (result.StartsAgain && failure is null)
                 return;
         }
         catch (Exception second) when (second is not OutOfMemoryException)
         {
             failure ??= second;
         }
-        Lifecycle.Ended(failure);
+        LifecycleLog.Ended(failure);
         EventLog.End();
         _ended.TrySetResult(failure);
     }
 
-    /// <summary>Releases the member. Returns true if a new instance has taken its place.</summary>
-    private bool CloseAndJoinAgain(ref Exception? failure)
+    private void CloseInstance(Exception? failure)
     {
         _kind.Ending(failure?.Message ?? "asked to");
         if (failure is not null)
@@ -458,22 +432,9 @@ internal sealed class MemberRunner : IAsyncDisposable
         _kind.Close();
         Instance?.Dispose();
         _disk!.Dispose();
-        var forced = failure is null && Candidacy is null ? _turn!.ForcedStop : null;
-        failure ??= forced?.ToException();
-        bool hasLeft = failure is null && Stop.IsDraining && Instance?.Managed is { HasDeparted: true };
-        if (hasLeft || (failure is null && Suspension.NeedsRestart) || (Join is not null && forced is { StartsEmpty: true }))
-        {
-            if (Stop.IsReleased)
-                failure = null;
-            else if ((failure = JoinAgain()) is null)
-                return true;
-        }
-        if (_turn?.Member.Managed?.DepartureFailure is { } unfinished)
-            failure ??= new TimeoutException(unfinished);
-        return false;
     }
 
-    /// <summary>Starts a new instance after the member has given up its identity. Returns the failure, if any.</summary>
+    /// <summary>Starts a new instance in this process. Returns the failure, if any.</summary>
     private Exception? JoinAgain()
     {
         try
@@ -488,8 +449,7 @@ internal sealed class MemberRunner : IAsyncDisposable
             _network!.Dispose();
             return failure;
         }
-        if (Stop.Begun.IsCompleted)
-            RequestStop(); // the request may have reached the former event loop
+        Post(Stop.Deliver); // a request may have reached the former event loop
         return null;
     }
 

@@ -6,21 +6,18 @@ using Quorate.Transport.Sockets;
 
 namespace Quorate.Hosting;
 
-/// <summary>
-/// Drives a member on the production event loop, publishes its metrics, and stops it in three steps: (1) retire, until another member leads
-/// or <see cref="HandOverMicros"/> have passed; (2) disconnect and write the pending batch and an empty batch after it, for at most
-/// <see cref="CloseMicros"/>; (3) run the last turn.
-/// </summary>
-internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource source, Func<Member, MemberStatus> describe) : IPollable
+/// <summary>Drives a member on the production event loop, publishes its metrics, and performs the steps of its lifecycle.</summary>
+internal sealed class MemberTurn(
+    Member member,
+    MemberLifecycle lifecycle,
+    TurnClock clock,
+    IMetricsSource source,
+    Func<Member, MemberStatus> describe
+) : IPollable
 {
     private const long MetricsIntervalMicros = 100_000;
     private const long LevelMicros = 1_000_000;
-    private const long HandOverMicros = 2_000_000;
-    private const long CloseMicros = 1_000_000;
     private LoopMetrics _metrics = LoopMetrics.None;
-    private bool _isReleased;
-    private long _retiringUntil;
-    private long _closingUntil;
     private long _nextMetrics;
     private long _nextLevel;
 
@@ -62,25 +59,9 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
     /// <summary>Receives each status that is built for the level.</summary>
     public MemberHistory? History { get; set; }
 
-    /// <summary>The reason for which the member stopped by itself, if any.</summary>
-    public ForcedStop? ForcedStop { get; private set; }
-
     public bool Ended { get; private set; }
 
     public LoopMetrics Metrics => Volatile.Read(ref _metrics);
-
-    /// <summary>Begins a graceful stop. Called on the event loop.</summary>
-    public void Retire()
-    {
-        if (_retiringUntil != 0 || Ended)
-            return;
-        _isReleased = true;
-        if (member.Managed?.Departure.MayStop() == false)
-            return; // Poll calls this again
-        _retiringUntil = clock.Now.Micros + HandOverMicros;
-        Recording?.Ask(RecordAsk.Retire);
-        member.Retire();
-    }
 
     public void BeginTurn(Instant now)
     {
@@ -99,37 +80,40 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         if (Ended)
             return Instant.Never;
         clock.Now = now;
+        RetireIfDue(now);
         Pacer?.Update();
         Recording?.Poll();
         long wake = member.Poll(now);
         Publish(now);
-        if (_isReleased || member.Managed is { HasDeparted: true })
-            Retire();
-        if (member.ForcedStop is { } forced)
-            End(forced);
-        else if (_closingUntil != 0)
+        if (RetireIfDue(now))
+            wake = now.Micros;
+        switch (lifecycle.AfterTurn(member, now.Micros))
         {
-            if (member.Closed || now.Micros >= _closingUntil)
-                End(null);
+            case LifecycleStep.Close:
+                Recording?.Ask(RecordAsk.BeginClose);
+                member.BeginClose();
+                return now.Micros;
+            case LifecycleStep.End:
+                End();
+                return Instant.Never;
+            default:
+                return Math.Min(wake, lifecycle.Deadline);
         }
-        else if (_retiringUntil != 0 && (member.Retired || now.Micros >= _retiringUntil))
-        {
-            _closingUntil = now.Micros + CloseMicros;
-            Recording?.Ask(RecordAsk.BeginClose);
-            member.BeginClose();
-            return now.Micros;
-        }
-        if (Ended)
-            return Instant.Never;
-        long until = _closingUntil != 0 ? _closingUntil : _retiringUntil;
-        return until == 0 ? wake : Math.Min(wake, until);
     }
 
-    private void End(ForcedStop? forced)
+    private bool RetireIfDue(Instant now)
     {
-        ForcedStop = forced;
+        if (!lifecycle.TryRetire(member, now.Micros))
+            return false;
+        Recording?.Ask(RecordAsk.Retire);
+        member.Retire();
+        return true;
+    }
+
+    private void End()
+    {
         Ended = true;
-        Recording?.End(forced?.Message ?? "asked to"); // the shutdown that follows is not recorded
+        Recording?.End(member.ForcedStop?.Message ?? "asked to"); // the shutdown that follows is not recorded
         member.Dispose();
         Volatile.Write(ref _metrics, _metrics with { Serving = false });
         EventLoop!.Stop();

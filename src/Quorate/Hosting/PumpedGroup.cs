@@ -110,7 +110,7 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource
             CheckInvariants = IsDebugBuild,
         };
         var member = new Member(options, _runner.Disk, _runner.Network, new SystemSeed(), _runner.EventLog, (IMemberKind)Kind);
-        return new MemberTurn(member, new TurnClock(), this, Describe);
+        return new MemberTurn(member, _runner.Stop.Lifecycle, new TurnClock(), this, Describe);
     }
 
     LoopMetrics IMetricsSource.Collect(Instant now) => CollectMetrics(_runner.Member!);

@@ -115,7 +115,13 @@ public sealed partial class QuorateMember : IRunnable
             recording.Name("clock", _clock);
             recording.Of(member, static owner => owner is ZooKeeperConnection or UnroutedConnection, MemberReplay.DeterministicTypes);
         }
-        var turn = new MemberTurn(member, _clock, new MemberMetricsSource(member, _frontends!, _tree!, _recording), Describe)
+        var turn = new MemberTurn(
+            member,
+            _runner.Stop.Lifecycle,
+            _clock,
+            new MemberMetricsSource(member, _frontends!, _tree!, _recording),
+            Describe
+        )
         {
             Pacer = new WorkPacer(member, _frontends!, disk, _signatures),
             Partitions = new ServedPartitions(member),
@@ -138,7 +144,7 @@ public sealed partial class QuorateMember : IRunnable
         instance.Audit = _audit;
         instance.AcceptCalls(Transport.FrameKind.Znodes, _ => Znodes.AcceptRelayed());
         instance.Access.Login = _memberLogin?.Hash ?? "";
-        instance.Stop.Backups = _departureBackups ??= Options.BackupDirectory.Length > 0 ? new DepartureBackups(this) : null;
+        instance.Backups = _departureBackups ??= Options.BackupDirectory.Length > 0 ? new DepartureBackups(this) : null;
     }
 
     private void OpenAccessFiles()

@@ -94,7 +94,7 @@ public sealed partial class QuorateMember : IServed
 
     internal ZnodeAgeFile ZnodeAges { get; }
 
-    internal LifecycleLog Lifecycle => _runner.Lifecycle;
+    internal LifecycleLog Lifecycle => _runner.LifecycleLog;
 
     /// <summary>Gets the bound HOST:PORT of the client port, or an empty string before the start or without that port.</summary>
     public string ZooKeeper => _runner.Member?.ClientAddress ?? "";

@@ -30,7 +30,7 @@ internal sealed class ServedPartitions(Member member)
         {
             (_current, _previous) = (_previous, _current);
             _current.Clear();
-            if (!member.Serving || member.Managed is { IsDeparting: true } || IsDrained())
+            if (!member.Serving || member.Managed is { Stop.IsDeparting: true } || IsDrained())
                 return;
             (_validUntil, _cluster) = (now.Micros + ValidMicros, member.ClusterId);
             Add(0, member.Sessions, member.Status.ProvenCommit);

@@ -1,46 +1,59 @@
-using Quorate.Runtime.Joining;
+using System.Collections.Concurrent;
+using Quorate.Runtime;
 
 namespace Quorate.Hosting;
 
-/// <summary>Holds how far the stop of a process has come, for each instance that it runs (joining.md §6). Thread-safe.</summary>
-internal sealed class StopRequest(QuorateOptions options, IEventLog eventLog)
+/// <summary>Takes the requests to stop from any thread, and passes them to the <see cref="MemberLifecycle"/> on the event loop.</summary>
+/// <param name="post">Runs an action on the present event loop.</param>
+internal sealed class StopRequest(QuorateOptions options, IEventLog eventLog, Action<Action> post)
 {
     private readonly TaskCompletionSource _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lazy<Task<bool>> _isForGood = new(() => IsForGoodAsync(options, eventLog));
-    private volatile bool _hasApplication;
-    private volatile bool _isReleased;
+    private readonly ConcurrentQueue<LifecycleInput> _inputs = new();
+    private readonly Lock _lock = new();
+    private volatile StopStage _requested;
+
+    /// <summary>Gets the lifecycle. Only the event loop may use it.</summary>
+    public MemberLifecycle Lifecycle { get; } = new();
 
     /// <summary>Gets a task that completes when the stop begins.</summary>
     public Task Begun => _begun.Task;
 
-    /// <summary>Gets a value indicating whether no application needs the member any more.</summary>
-    public bool IsReleased => _isReleased;
+    /// <summary>Gets a value indicating whether no application needs the member any more, even if the event loop is blocked.</summary>
+    public bool IsReleased => _requested == StopStage.Released;
 
-    public bool IsDraining => _hasApplication && !_isReleased;
+    public bool IsDraining => _requested == StopStage.Draining;
 
-    /// <summary>Gets a value indicating whether the member is known not to return with its disk.</summary>
-    public bool IsForGood => _isForGood is { IsValueCreated: true, Value: { IsCompletedSuccessfully: true, Result: true } };
-
-    /// <summary>Begins the stop. The task completes when <see cref="IsForGood"/> is known.</summary>
-    public Task BeginAsync(bool hasApplication)
+    /// <summary>Begins the stop, and keeps the member running for the application.</summary>
+    public Task DrainAsync()
     {
-        if (hasApplication)
-            _hasApplication = true;
-        _begun.TrySetResult();
-        return _isForGood.Value;
+        Send(LifecycleInput.StopBegan); // first, because Kubernetes may take long to answer
+        return BeginAsync();
     }
 
-    public void Release() => _isReleased = true;
-
-    /// <summary>Passes the state on to an instance, on its event loop.</summary>
-    public void ApplyTo(Instance instance)
+    /// <summary>Begins the stop, and completes when the lifecycle has been told whether the disk returns.</summary>
+    public async Task BeginAsync()
     {
-        if (_hasApplication)
-            instance.Stop.Advance(StopStage.Draining);
-        if (_isReleased)
-            instance.Stop.Advance(StopStage.Released);
-        if (IsForGood)
-            instance.Managed?.Depart();
+        _begun.TrySetResult();
+        if (await _isForGood.Value.ConfigureAwait(false))
+            Send(LifecycleInput.DiskWillNotReturn);
+    }
+
+    public void Send(LifecycleInput input)
+    {
+        lock (_lock)
+        {
+            _inputs.Enqueue(input);
+            _requested = MemberLifecycle.Next(_requested, input);
+        }
+        post(Deliver);
+    }
+
+    /// <summary>Passes the waiting inputs on. Call it on the event loop.</summary>
+    public void Deliver()
+    {
+        while (_inputs.TryDequeue(out var input))
+            Lifecycle.Accept(input);
     }
 
     private static async Task<bool> IsForGoodAsync(QuorateOptions options, IEventLog eventLog) =>

@@ -134,7 +134,7 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
     }
 
     private RecoveryReply Suspend(RecoveryRequest request) =>
-        instance.Stop.HasBegun ? new(Error: "it is stopping. Run the command again when it has exited")
+        instance.IsStopping ? new(Error: "it is stopping. Run the command again when it has exited")
         : request.Step == RecoveryStep.Suspend && runner.Member is { Serving: true } ? new(Error: "its cluster has regained a quorum")
         : CheckDirectory(request) ?? suspension.Begin(request.Run);
 

@@ -1,4 +1,5 @@
 using Quorate.Hosting;
+using Quorate.Runtime;
 using Quorate.Runtime.Joining;
 using Quorate.Transport.Sockets;
 
@@ -21,27 +22,13 @@ internal sealed class Suspension(MemberRunner runner)
     public static RecoveryReply Busy { get; } =
         new(Error: $"another run of this command has suspended it. If that run was interrupted, wait {TimeoutSeconds} s");
 
-    /// <summary>Gets a value indicating whether the runner must open a new instance when its event loop has ended.</summary>
-    public bool NeedsRestart
-    {
-        get
-        {
-            lock (_lock)
-                return _run.HasValue != _isSuspended;
-        }
-    }
-
     /// <summary>Takes over a new instance, before its member starts.</summary>
     public void Attach(Instance instance)
     {
         var backups = new BackupInspector(runner.Options);
         instance.AcceptCalls(Transport.FrameKind.Recovery, _ => new RecoveryCall(runner, instance, this, backups).Accept());
         lock (_lock)
-        {
-            if (_run.HasValue)
-                instance.Suspend();
-            _isSuspended = _run.HasValue;
-        }
+            _isSuspended = instance.IsSuspended;
     }
 
     public RecoveryReply Begin(long run)
@@ -115,6 +102,6 @@ internal sealed class Suspension(MemberRunner runner)
     {
         (_run, _creation) = (run, null);
         runner.EventLog.Log(LogEvent.Configuration, Severity.Warning, message);
-        runner.EndInstance();
+        runner.Stop.Send(run is null ? LifecycleInput.Resume : LifecycleInput.Suspend);
     }
 }

@@ -152,7 +152,7 @@ public class ReplacementTests
     {
         var fleet = Formed(3);
         var old = Follower(fleet);
-        old.Instance!.Stop.Advance(StopStage.Draining);
+        old.Drain();
 
         var successor = fleet.Add();
 
@@ -189,7 +189,7 @@ public class ReplacementTests
         fleet.CreateGroup("raft", partitions: 1, replicas: 1);
         var writers = Writers(fleet);
         var holder = fleet.Members.Single(static member => member.Member.Groups!.All.Count > 0);
-        holder.Instance!.Stop.Advance(StopStage.Draining);
+        holder.Drain();
         var successor = fleet.Add();
         fleet.Until(() => successor.Serves, "the successor serves");
 

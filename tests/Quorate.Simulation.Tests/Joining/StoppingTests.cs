@@ -50,9 +50,7 @@ public class StoppingTests
     public void The_last_members_wait_ten_timeouts_for_an_application_and_then_report_missing_writes()
     {
         var (fleet, backups) = Formed();
-        var slow = fleet.Running[0].Instance!;
-        slow.Stop.Advance(StopStage.Draining);
-        slow.Managed!.Depart();
+        fleet.Running[0].Drain();
         var departures = StopAll(fleet, skip: 1);
 
         fleet.Run(Departure.MaxTimeouts * fleet.Settings.LeaveTimeoutMicros - Second);
@@ -62,7 +60,7 @@ public class StoppingTests
         fleet.Until(() => backups.Final.Count == 2, "the released members give up", 5 * Second);
         backups.Final.ForEach(static complete => complete(true));
         fleet.Until(() => fleet.Running.Length == 1, "they have stopped");
-        Assert.All(departures, static departure => Assert.Contains("the newest writes may be missing", departure.Failure));
+        Assert.All(departures, static departure => Assert.Contains("the newest writes may be missing", departure.Failure?.Message));
     }
 
     [Theory, InlineData(0, 22), InlineData(2, 12)]
@@ -74,8 +72,8 @@ public class StoppingTests
 
         Array.ForEach(fleet.Running[..killed], static instance => instance.Kill());
 
-        fleet.Until(() => departures[^1].HasEnded, "the member gives up", seconds * Second);
-        Assert.Contains("DISCARDED", departures[^1].Failure);
+        fleet.Until(() => !departures[^1].Alive, "the member gives up", seconds * Second);
+        Assert.Contains("DISCARDED", departures[^1].Failure?.Message);
     }
 
     [Fact]
@@ -98,7 +96,7 @@ public class StoppingTests
     {
         var (fleet, _) = Formed();
         var standby = fleet.AddReady(1)[0];
-        standby.Instance!.Stop.Advance(StopStage.Draining);
+        standby.Drain();
 
         fleet.Members[0].Stop();
         fleet.Run(3 * Second);
@@ -128,17 +126,17 @@ public class StoppingTests
     {
         var (fleet, backups) = (new Fleet(), new RecordedBackups());
         fleet.Settings = fleet.Settings with { Voters = 3, MaxMembers = 3, LeaveTimeoutMicros = 2 * Second };
-        Array.ForEach(fleet.AddReady(3), instance => instance.Instance!.Stop.Backups = backups);
+        Array.ForEach(fleet.AddReady(3), instance => instance.Backups = backups);
         fleet.UntilSettled(voters: 3);
         fleet.Run(Second);
         return (fleet, backups);
     }
 
-    private static Departure[] StopAll(Fleet fleet, int skip = 0)
+    private static SimInstance[] StopAll(Fleet fleet, int skip = 0)
     {
         var stopping = fleet.Running[skip..];
         Array.ForEach(stopping, static instance => instance.Stop());
-        return Array.ConvertAll(stopping, static instance => instance.Instance!.Managed!.Departure);
+        return stopping;
     }
 
     /// <summary>Lets a test decide when and how each final backup ends.</summary>
