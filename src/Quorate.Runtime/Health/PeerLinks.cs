@@ -1,3 +1,4 @@
+using Quorate.Runtime.Joining;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Sessions;
 using Quorate.Transport;

@@ -1,39 +1,12 @@
 using Quorate.Runtime.Bootstrap;
+using Quorate.Runtime.Joining;
 using Quorate.Runtime.Sessions;
 using Quorate.Storage;
 using Quorate.Transport;
 
 namespace Quorate.Runtime.Membership;
 
-/// <summary>What a member has itself seen of other clusters. It reports this to its peers.</summary>
-[Flags]
-internal enum ConflictFindings : byte
-{
-    None = 0,
-
-    /// <summary>Another cluster answers.</summary>
-    Answers = 1,
-
-    /// <summary>That cluster is a rival: it may have the same clients.</summary>
-    HasRival = 2,
-
-    /// <summary>This cluster must not serve beside its rival.</summary>
-    Yields = 4,
-
-    /// <summary>The member has yielded, and locks of the rival may still be valid.</summary>
-    AwaitsLocks = 8,
-
-    /// <summary>An unlisted cluster expects its own member at this member's address.</summary>
-    IsExpected = 16,
-
-    /// <summary>It has done so since this cluster was formed.</summary>
-    WasAlwaysExpected = 32,
-}
-
-/// <summary>
-/// Detects that two clusters answer in one member list, where both could grant the same lock, and decides whether this one may serve
-/// (storage.md §6.6).
-/// </summary>
+/// <summary>Collects the handshakes of other clusters and the peers' reports for <see cref="RivalRules"/>, and enforces its decision.</summary>
 /// <param name="root">The member's root partition, or <see langword="null"/> in a register group, which has no locks.</param>
 /// <param name="wasFormed">Whether the data directory belonged to a cluster before this start.</param>
 internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, SessionMember? root, bool wasFormed)
@@ -48,26 +21,29 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
     private readonly SwappedDirectoryDetector _swap = new(member.Options, member.Mesh);
     private readonly ExpectedAddress _expected = new(isNew: !wasFormed);
     private readonly SortedList<byte, ConflictFindings> _reports = [];
-    private ConflictFindings _own;
-    private ConflictFindings _reported;
+    private RivalDecision _decision = new(RivalReason.None, ClusterWait.None, 0, IsAsking: true);
     private ConflictFindings _onCards;
     private long _begunAt = Instant.Never;
-    private long _locksExpireAt;
     private long _firstAnswerAt;
     private bool _hasChanged;
     private bool _hasServed;
-    private bool _isAsking = true;
-
-    /// <summary>Whether this cluster was formed by members that another cluster still counts as its own.</summary>
-    private bool _isUnwanted;
 
     /// <summary>Gets the conflict and its remedy, or an empty string if no other cluster answers.</summary>
     public string Conflict { get; private set; } = "";
 
     /// <summary>Gets what the member waits for before it serves, or <see langword="null"/> if it may serve.</summary>
-    public string? WaitingFor { get; private set; }
+    public string? WaitingFor =>
+        _decision.Verdict switch
+        {
+            RivalVerdict.KeepAsking => FirstAnswers,
+            RivalVerdict.Yield => Shutdown,
+            RivalVerdict.WaitForLocks => Locks,
+            RivalVerdict.WrongDirectory => Restart,
+            _ => null,
+        };
 
-    public ConflictFindings Findings => _locksExpireAt == 0 ? _own : _own | ConflictFindings.AwaitsLocks;
+    /// <inheritdoc cref="RivalDecision.Findings"/>
+    public ConflictFindings Findings => _decision.Findings;
 
     /// <summary>Gets a value indicating whether a cluster answers that was restored or recovered from this one.</summary>
     public bool HasSuccessor => _answers.Claims.Any(c => c.Origin == member.ClusterId);
@@ -76,31 +52,15 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
 
     private ClusterOrigin? Origin => bootstrap.Formed?.Origin;
 
-    private Joining.NamesakeClusters? Namesakes => member.Managed?.Namesakes;
+    private NamesakeClusters? Namesakes => member.Managed?.Namesakes;
 
-    private ClusterWait SavedWait => member.Store.Identity.Wait;
-
-    /// <summary>Gets a value indicating whether the settings list a member that this cluster's configuration lacks.</summary>
-    private bool ListsStranger => member.Options.Members.Any(listed => member.KnownConfiguration.Find(listed.Id) is null);
-
-    /// <summary>Gets a value indicating whether the member has served since its start.</summary>
     private bool HasServed => _hasServed || member.Serving;
 
-    /// <summary>Gets a value indicating whether a claim can stop this member. A keyed group trusts no single member.</summary>
     private bool TrustsClaims => member.Options.Group is null;
 
-    /// <summary>Gets a value indicating whether at most half of the members in this member's list have joined its cluster.</summary>
     private bool IsMinority =>
         2 * member.KnownConfiguration.Members.Count(static m => m.Directory != 0)
         <= Math.Max(member.KnownConfiguration.Members.Length, member.Options.Members.Count);
-
-    private bool MayYield => TrustsClaims && (Origin is not null || IsMinority);
-
-    /// <summary>Gets a value indicating whether the cluster has never had another member, so that its list cannot be outdated.</summary>
-    private bool HasAlwaysBeenAlone => root is not null && member.Host!.Recorded is { Index: 0, Configuration.Members.Length: 1 };
-
-    /// <summary>Gets the end of the wait for first answers. It is later if a cluster answers, which may still dial back.</summary>
-    private long AsksUntil => _begunAt + (_answers.IsEmpty ? LinkLimits.DialMicros : ClusterAnswers.AnswerMicros);
 
     private long LockMicros =>
         member.Options.Sessions.MaxTimeoutMillis * Instant.MicrosPerMilli + 2 * member.Options.Sessions.ServeWithoutLeaderMicros;
@@ -164,27 +124,30 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
         if (_begunAt == Instant.Never)
             Begin(now);
         _hasServed = HasServed;
-        var onCards = Namesakes?.Findings ?? ConflictFindings.None;
+        var cards = Namesakes?.Finding;
+        var onCards = cards?.Findings ?? ConflictFindings.None;
         (_hasChanged, _onCards) = (_hasChanged || onCards != _onCards, onCards);
-        bool isWaiting = _isAsking || onCards != ConflictFindings.None || WaitingFor is not null || SavedWait != ClusterWait.None;
-        if (_hasChanged || isWaiting || Conflict.Length > 0 || _reports.Count > 0 || _expected.Caller is not null)
-            Update(now);
+        ForgetOutdated(now);
+        bool hasFindings = Findings != ConflictFindings.None || _reports.Count > 0;
+        bool isWaiting = _decision.IsAsking || WaitingFor is not null || member.Store.Identity.Wait != ClusterWait.None;
+        if (_hasChanged || isWaiting || (hasFindings && !member.Serving))
+            Update(Collect(), cards, now.Micros);
     }
 
     private void Begin(Instant now)
     {
         _begunAt = now.Micros;
         _expected.OnFormed(now);
-        _hasChanged |= SavedWait == ClusterWait.Unwanted;
-        bool resumesWait = SavedWait != ClusterWait.None;
+        var wait = member.Store.Identity.Wait;
+        _hasChanged |= wait == ClusterWait.Unwanted;
+        bool resumesWait = wait != ClusterWait.None;
         Mutants.Swap(Mutant.LockWaitForgottenAtRestart, ref resumesWait, false);
-        if (resumesWait)
-            _locksExpireAt = now.Micros + LockMicros;
+        _decision = _decision with { Wait = wait, LocksExpireAt = resumesWait ? now.Micros + LockMicros : 0 };
         if (wasFormed && TrustsClaims && member.Options.Instance is null)
             _swap.Begin(member.KnownConfiguration);
     }
 
-    private void Update(Instant now)
+    private void ForgetOutdated(Instant now)
     {
         for (int i = _reports.Count - 1; i >= 0; i--)
         {
@@ -193,38 +156,54 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
                 OnReport(peer, ConflictFindings.None);
         }
         _hasChanged |= _expected.Expire(now);
-        if (_answers.Expire(now) || _hasChanged)
-            Evaluate();
-        _isAsking = _isAsking && now.Micros < AsksUntil && (MayYield || _swap.HasMoved) && !HasAskedAll();
-        if (now.Micros >= _locksExpireAt)
-            _locksExpireAt = 0;
-        Enforce(now);
-        NextWake = Math.Min(Math.Min(_answers.NextExpiry, _expected.ExpiresAt), _isAsking ? AsksUntil : Instant.Never);
-        if (_locksExpireAt != 0)
-            NextWake = Math.Min(NextWake, _locksExpireAt);
+        _hasChanged |= _answers.Expire(now);
     }
 
-    private bool HasAskedAll()
+    private HandshakeEvidence Collect()
     {
-        var listed = member.KnownConfiguration.Members.Select(static m => m.Id).Concat(member.Options.Members.Select(static m => m.Id));
-        bool hasAsked = listed.All(member.Mesh.HasDialed) && (_answers.IsEmpty || !IsMinority);
-        Mutants.Swap(Mutant.NewClusterServesUnasked, ref hasAsked, true);
-        return hasAsked;
+        var known = member.KnownConfiguration;
+        var claims = _answers.Claims.Select(c => new RivalClaim(c, _answers.Calls(c.Cluster), Namesakes?.HasCardOf(c.Cluster) == true));
+        return new([.. claims], [.. _reports.Values], known.Members.Length)
+        {
+            FirstAnswerAt = _firstAnswerAt,
+            Origin = Origin,
+            TrustsClaims = TrustsClaims,
+            IsMinority = IsMinority,
+            HasServed = HasServed,
+            HasAlwaysBeenAlone = root is not null && member.Host!.Recorded is { Index: 0, Configuration.Members.Length: 1 },
+            ListsStranger = member.Options.Members.Any(listed => known.Find(listed.Id) is null),
+            HasForeignList = _swap.Owner != 0,
+            HasMoved = _swap.HasMoved,
+            IsCalled = _expected.Caller is not null,
+            IsCalledSinceFormation = _expected.IsSinceFormation,
+            AsksUntil = _begunAt + (_answers.IsEmpty ? LinkLimits.DialMicros : ClusterAnswers.AnswerMicros), // a cluster may dial back
+            HasDialedAll = known
+                .Members.Select(static m => m.Id)
+                .Concat(member.Options.Members.Select(static m => m.Id))
+                .All(member.Mesh.HasDialed),
+            IsHeldBack = root?.Partition.Sessions.Table.HoldBack is not null,
+            HasLocks = root is not null,
+            LockMicros = LockMicros,
+        };
     }
 
-    private void Evaluate()
+    private void Update(HandshakeEvidence seen, CardFinding? cards, long now)
     {
+        var before = _decision;
+        _decision = RivalRules.Decide(seen, cards, _decision, now);
+        if (_hasChanged || _decision.IsUnwanted != before.IsUnwanted)
+            Report(DescribeConflict(seen, cards, now));
         _hasChanged = false;
-        ClusterClaim[] rivals = [.. _answers.Claims.Where(IsRival)];
-        _own = _answers.IsEmpty && _swap.Owner == 0 ? ConflictFindings.None : ConflictFindings.Answers;
-        if (rivals.Length > 0)
-            _own |= MustYield(Array.FindAll(rivals, c => !IsLeftToCards(c)))
-                ? ConflictFindings.HasRival | ConflictFindings.Yields
-                : ConflictFindings.HasRival;
-        _own |= _onCards;
-        EvaluateCalls();
-        _reported = TrustsClaims ? _reports.Values.Aggregate(ConflictFindings.None, static (all, one) => all | one) : default;
-        string conflict = DescribeConflict();
+        member.Store.IdentityWriter.SaveWait(_decision.Wait);
+        if (root is not null && (_decision.RestartsHoldBack || _decision.Verdict != before.Verdict))
+            NotifyPartitions(root, _decision.RestartsHoldBack, hasNewVeto: _decision.Verdict != before.Verdict);
+        NextWake = Math.Min(Math.Min(_answers.NextExpiry, _expected.ExpiresAt), _decision.IsAsking ? seen.AsksUntil : Instant.Never);
+        if (_decision.LocksExpireAt != 0)
+            NextWake = Math.Min(NextWake, _decision.LocksExpireAt);
+    }
+
+    private void Report(string conflict)
+    {
         if (conflict == Conflict)
             return;
         Conflict = conflict;
@@ -234,97 +213,18 @@ internal sealed class OtherClusters(Member member, ClusterBootstrap bootstrap, S
             member.Notes.Log(LogEvent.ClusterConflict, Severity.Info, "no member of another cluster answers any more");
     }
 
-    /// <summary>An unwanted member stays so while it is called or has the corrected list, because its data is still the wrong one.</summary>
-    private void EvaluateCalls()
-    {
-        bool wasUnwanted = SavedWait == ClusterWait.Unwanted;
-        bool isCalled = _expected.Caller is not null;
-        if (isCalled)
-            _own |= ConflictFindings.IsExpected;
-        if (isCalled && (wasUnwanted || _expected.IsSinceFormation))
-            _own |= ConflictFindings.WasAlwaysExpected;
-        bool hasFullList = wasUnwanted && ListsStranger;
-        Mutants.Swap(Mutant.CorrectedListEndsWait, ref hasFullList, false);
-        _isUnwanted = hasFullList || (wasUnwanted && isCalled) || IsFoundByMajority(ConflictFindings.WasAlwaysExpected);
-        Mutants.Swap(Mutant.ShortListFormsSecondCluster, ref _isUnwanted, false);
-    }
-
-    private string DescribeConflict()
+    private string DescribeConflict(HandshakeEvidence seen, CardFinding? cards, long now)
     {
         if (_swap.Owner != 0)
             return ClusterConflictText.WrongDirectory(member.ClusterId, _swap.Owner);
-        if (!_answers.Claims.All(IsLeftToCards) && !_isUnwanted)
+        if (!_decision.IsUnwanted && !Array.TrueForAll(seen.Claims, claim => RivalRules.IsLeftToCards(claim, seen, cards, now)))
             return ClusterConflictText.Of(member.ClusterId, Origin?.Cluster ?? 0, _answers.All);
-        if (_isUnwanted || IsFoundByMajority(ConflictFindings.IsExpected))
+        if (_decision.IsUnwanted || RivalRules.IsFoundByMajority(seen, Findings, ConflictFindings.IsExpected))
             return ClusterConflictText.Expected(_expected.Caller);
         if (_onCards != ConflictFindings.None)
             return Conflict; // the status shows the description of NamesakeClusters instead
         byte witness = _reports.FirstOrDefault(static report => report.Value.HasFlag(ConflictFindings.Answers)).Key;
         return witness == 0 ? "" : ClusterConflictText.SeenBy(new ReplicaId(witness));
-    }
-
-    private bool IsFoundByMajority(ConflictFindings finding) =>
-        2 * _reports.Values.Append(_own).Count(findings => findings.HasFlag(finding)) > member.KnownConfiguration.Members.Length;
-
-    /// <summary>Determines whether a cluster may have the same clients as this one. Any other has merely taken over an address.</summary>
-    private bool IsRival(ClusterClaim claim)
-    {
-        bool isRelated = Origin is { } origin && (claim.Cluster == origin.Cluster || claim.Origin == origin.Cluster);
-        bool isRival = isRelated || claim.ListsCaller || _answers.Calls(claim.Cluster) || (!HasServed && HasAlwaysBeenAlone);
-        Mutants.Swap(Mutant.AnyClusterIsARival, ref isRival, true);
-        return isRival;
-    }
-
-    private bool MustYield(ClusterClaim[] rivals)
-    {
-        bool wasFirst = HasServed;
-        Mutants.Swap(Mutant.ServingClusterYieldsToNewcomer, ref wasFirst, false);
-        bool yieldsToList = IsMinority && Array.Exists(rivals, c => c.HasQuorum && !(wasFirst && c.Defers));
-        bool yieldsToOrigin = HasOriginQuorum();
-        Mutants.Swap(Mutant.MinorityOfListServes, ref yieldsToList, false);
-        Mutants.Swap(Mutant.NewClusterIgnoresOldQuorum, ref yieldsToOrigin, false);
-        Mutants.Swap(Mutant.NewClusterYieldsToOneMember, ref yieldsToOrigin, true);
-        return MayYield && (yieldsToList || yieldsToOrigin);
-    }
-
-    /// <summary>Older releases make no claim about their quorum, so the voters that answer are counted too.</summary>
-    private bool HasOriginQuorum()
-    {
-        if (Origin is not { } origin)
-            return false;
-        ClusterClaim[] claims = [.. _answers.Claims.Where(c => c.Cluster == origin.Cluster && !IsLeftToCards(c))];
-        return Array.Exists(claims, static c => c.HasQuorum) || origin.IsMajority(claims.Select(static c => c.Member));
-    }
-
-    private bool IsLeftToCards(ClusterClaim claim) => Namesakes?.Judges(claim.Cluster, _firstAnswerAt) == true;
-
-    private void Enforce(Instant now)
-    {
-        var findings = _own | _reported;
-        bool isHeldBack = root?.Partition.Sessions.Table.HoldBack is not null;
-        bool restartsHoldBack = isHeldBack && findings.HasFlag(ConflictFindings.HasRival);
-        Mutants.Swap(Mutant.NewClusterIgnoresOldMembers, ref restartsHoldBack, false);
-        bool yieldsWithPeers = findings.HasFlag(ConflictFindings.Yields) && (MayYield || Namesakes is not null);
-        bool yields = !isHeldBack && (yieldsWithPeers || _isUnwanted || Namesakes is { Yields: true });
-        if (yields && (root is not null || _isUnwanted))
-            _locksExpireAt = now.Micros + LockMicros;
-        Mutants.Swap(Mutant.OtherClustersLocksNotAwaited, ref _locksExpireAt, 0);
-        member.Store.IdentityWriter.SaveWait(
-            _locksExpireAt == 0 ? ClusterWait.None
-            : _isUnwanted || SavedWait == ClusterWait.Unwanted ? ClusterWait.Unwanted
-            : ClusterWait.Locks
-        );
-        bool joinsWait = !HasServed && _reported.HasFlag(ConflictFindings.AwaitsLocks);
-        Mutants.Swap(Mutant.JoinerSkipsLockWait, ref joinsWait, false);
-        string? before = WaitingFor;
-        WaitingFor =
-            _swap.Owner != 0 ? Restart
-            : yields ? Shutdown
-            : _locksExpireAt != 0 || joinsWait ? Locks
-            : _isAsking || Namesakes is { IsAsking: true } ? FirstAnswers
-            : null;
-        if (root is not null && (restartsHoldBack || WaitingFor != before))
-            NotifyPartitions(root, restartsHoldBack, hasNewVeto: WaitingFor != before);
     }
 
     private void NotifyPartitions(SessionMember owner, bool restartsHoldBack, bool hasNewVeto)
