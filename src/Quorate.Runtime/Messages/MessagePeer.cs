@@ -17,6 +17,9 @@ internal sealed class MessagePeer(ReplicaId id)
     /// <summary>Gets or sets a value indicating whether the last frame had no space for all topics, so that the next one is paced.</summary>
     public bool IsBehind { get; set; }
 
+    /// <summary>Gets or sets the number of topics, from the start of the table, that have yet to be queued for a new peer.</summary>
+    public int Unlisted { get; set; }
+
     public bool LacksTopics => IsNew || _unsent.Count > 0;
 
     /// <summary>Gets or sets the peer's latest change that this member has yet to confirm, or 0.</summary>

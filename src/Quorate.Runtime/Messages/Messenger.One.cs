@@ -114,12 +114,21 @@ internal sealed partial class Messenger
     {
         var topic = _topics.Find(request.Key);
         if (request.To == 0)
-            return topic?.Next(_self) ?? ReplicaId.None;
+            return topic?.Next(_self) ?? Probe(request);
         var at =
             request.To <= byte.MaxValue ? new ReplicaId((byte)request.To)
             : topic?.LocalListeners.HasPeer(request.To) == true ? _self
             : _routes.MemberOf(request.To);
         return at == _self || _others.Exists(o => o.Id == at) ? at : ReplicaId.None;
+    }
+
+    /// <summary>Chooses the next peer that may have a listener, because its topics have not all arrived.</summary>
+    private ReplicaId Probe(UnicastRequest request)
+    {
+        if (_others.Find(o => !o.HasAnnounced && o.Id > request.Probed) is not { } peer)
+            return ReplicaId.None;
+        request.Tries--; // each peer is probed once
+        return request.Probed = peer.Id;
     }
 
     private bool TryWrite(UnicastRequest request)

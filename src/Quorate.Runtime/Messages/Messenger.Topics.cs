@@ -106,10 +106,8 @@ internal sealed partial class Messenger
         if (!_isLinked[peer.Value] || !isAble || _others.Exists(o => o.Id == peer))
             return;
         int at = _others.FindIndex(o => o.Id > peer);
-        var added = new MessagePeer(peer);
+        var added = new MessagePeer(peer) { Unlisted = _topics.All.Count };
         _others.Insert(at < 0 ? _others.Count : at, added);
-        foreach (var topic in _topics.All.Where(static topic => topic.LocalListeners.Count > 0))
-            added.Add(topic);
         _tree.Up(_now, peer, _treeOutbox);
     }
 

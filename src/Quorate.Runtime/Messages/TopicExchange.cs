@@ -42,7 +42,13 @@ internal sealed class TopicExchange(IMessageRoutes routes, TopicTable topics, Li
         }
         foreach (var peer in peers)
         {
-            while (peer.LacksTopics && (!peer.IsBehind || routes.HasCapacity(peer.Id)) && mayStep() && routes.Begin(peer.Id) is { } frame)
+            QueueTable(peer, meter);
+            while (
+                peer is { LacksTopics: true, Unlisted: 0 }
+                && (!peer.IsBehind || routes.HasCapacity(peer.Id))
+                && mayStep()
+                && routes.Begin(peer.Id) is { } frame
+            )
                 Send(peer, frame, meter);
             if (peer.Known > 0)
                 Confirm(peer);
@@ -84,6 +90,14 @@ internal sealed class TopicExchange(IMessageRoutes routes, TopicTable topics, Li
         if (peers.Find(o => o.Id == from) is { } peer)
             peer.Knows = Math.Max(peer.Knows, change);
         return r.Ok && r.AtEnd;
+    }
+
+    /// <summary>Goes backward, because a removal moves the last topic to an earlier place.</summary>
+    private void QueueTable(MessagePeer peer, TurnMeter meter)
+    {
+        for (peer.Unlisted = Math.Min(peer.Unlisted, topics.All.Count); peer.Unlisted > 0 && mayStep(); meter.Spend(Work.Lookup))
+            if (topics.All[--peer.Unlisted] is { LocalListeners.Count: > 0 } topic)
+                peer.Add(topic);
     }
 
     private void Send(MessagePeer peer, ByteWriter w, TurnMeter meter)

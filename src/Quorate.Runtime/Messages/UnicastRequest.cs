@@ -14,6 +14,9 @@ internal sealed class UnicastRequest(MessageClient client, long query, TopicKey 
     /// <summary>Gets or sets the member that it was sent to.</summary>
     public ReplicaId At { get; set; }
     public int Tries { get; set; }
+
+    /// <summary>Gets or sets the last member that it was sent to although that member's topics were unknown.</summary>
+    public ReplicaId Probed { get; set; }
 }
 
 /// <summary>A message to one listener, at the listener's member. <see cref="MessageFrame.One"/> describes its fields.</summary>

@@ -8,7 +8,7 @@ namespace Quorate.Transport.Sockets;
 /// </summary>
 internal sealed unsafe class EpollNetwork : SocketNetwork
 {
-    private const int EventsPerTurn = 512;
+    public const int EventsPerTurn = 512;
     private const int WakeupSlot = 0;
     private static readonly int s_stride = RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.X86 ? 12 : 16;
 
@@ -17,6 +17,7 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
     private readonly List<object?> _slots = [null];
     private readonly Stack<int> _free = new();
     private readonly List<int> _freed = [];
+    private readonly List<EpollConnection> _links = [];
     private int _ready;
 
     public EpollNetwork(IEventLog eventLog)
@@ -71,6 +72,8 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
             {
                 case EpollConnection connection:
                     connection.Ready(what, ReadBuffer);
+                    if (connection is { Urgent: true, Connecting: false, Slot: not 0 } && !_links.Contains(connection))
+                        _links.Add(connection);
                     break;
                 case SocketListener listener:
                     AcceptAll(listener);
@@ -82,7 +85,17 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
                     break; // closed earlier in this turn
             }
         }
+        if (_ready == EventsPerTurn)
+            ServeLinks();
         _ready = 0;
+    }
+
+    /// <summary>Serves the links to other members, whose events may be queued behind those of thousands of clients.</summary>
+    private void ServeLinks()
+    {
+        foreach (var link in _links.ToArray())
+            if (link.Slot != 0)
+                link.Ready(Libc.EPOLLIN | Libc.EPOLLOUT, ReadBuffer);
     }
 
     private protected override void ForEach(Action<SocketConnection> each)
@@ -108,6 +121,8 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
         _slots[gone.Slot] = null;
         _freed.Add(gone.Slot);
         gone.Slot = 0;
+        if (gone.Urgent)
+            _links.Remove(gone);
     }
 
     internal void Watch(EpollConnection connection, uint interest)

@@ -255,6 +255,7 @@ internal sealed class ConnectionFollows
     /// <summary>Hides a follow from changes. It reads the recent changes instead, so it costs a change nothing.</summary>
     private void MarkLate(RowFollow follow, long next)
     {
+        _client.Shares.Meter.Spend(Work.Change);
         follow.Index?.Remove(follow);
         (_late ??= new(_client, this)).Add(follow, next);
         _client.ScheduleCatchUp();

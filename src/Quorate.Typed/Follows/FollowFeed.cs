@@ -5,9 +5,6 @@ namespace Quorate.Typed;
 /// <summary>Delivers the changes of one partition, while they are applied, to the follows that are not late.</summary>
 internal sealed class FollowFeed
 {
-    /// <summary>The work of making the follows of one range late.</summary>
-    private const int RangeWork = Work.Change / 2;
-
     private readonly ChangeHistory _history;
     private readonly TurnMeter _meter;
 
@@ -42,10 +39,10 @@ internal sealed class FollowFeed
     }
 
     /// <summary>Passes a change to the live follows.</summary>
-    /// <returns><see langword="false"/> if it affects too many ranges for one step. All follows of the partition are then late.</returns>
+    /// <returns><see langword="false"/> if it affects too many follows for one step. All follows of the partition are then late.</returns>
     public bool TryPass(in RowChange change)
     {
-        Live.Pass(change, Math.Max(1, _meter.Share / RangeWork));
+        Live.Pass(change, Math.Max(1, _meter.Budget / 2 / Work.Change));
         if (Live.StoppedAt is null)
             return true;
         Live = new FollowIndex(_meter, Deliver);

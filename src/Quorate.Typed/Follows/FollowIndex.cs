@@ -15,6 +15,7 @@ internal sealed class FollowIndex
     private readonly List<FollowedRange> _held = [];
     private readonly TurnMeter _meter;
     private readonly Action<FollowedRange, bool> _deliver;
+    private long _heldFollows;
 
     /// <param name="deliver">Receives a range whose <see cref="FollowedRange.Held"/> change is due, and whether that is the last.</param>
     public FollowIndex(TurnMeter meter, Action<FollowedRange, bool> deliver)
@@ -30,7 +31,7 @@ internal sealed class FollowIndex
         public readonly RangeTree Ranges = new();
     }
 
-    /// <summary>Gets the position of the change that affected too many ranges. Its follows lack that change and all later ones.</summary>
+    /// <summary>Gets the position of the change that affected too many follows. Its follows lack that change and all later ones.</summary>
     public long? StoppedAt { get; private set; }
 
     public bool IsEmpty => _primitives.Count == 0;
@@ -76,13 +77,15 @@ internal sealed class FollowIndex
     }
 
     /// <summary>Holds a change back in each of its ranges, and delivers the one that they held before.</summary>
-    /// <param name="maxRanges">The number of ranges of a version beyond which the index stops, and must get no further change.</param>
-    public void Pass(in RowChange change, long maxRanges = long.MaxValue)
+    /// <param name="maxFollows">The number of follows that a version may affect. Beyond it, the index stops, and must get no further change.</param>
+    public void Pass(in RowChange change, long maxFollows = long.MaxValue)
     {
         if (IsEmpty || change.Position is not { } position)
             return;
-        Find(change, maxRanges);
-        if (Math.Max(_found.Count, _held.Count) > maxRanges)
+        Find(change, maxFollows);
+        foreach (var range in _found)
+            _heldFollows += range.Held < 0 ? range.Follows.Count : 0;
+        if (_heldFollows > maxFollows)
         {
             StoppedAt = position;
             return;
@@ -106,6 +109,7 @@ internal sealed class FollowIndex
             range.Held = -1;
         }
         _held.Clear();
+        _heldFollows = 0;
     }
 
     /// <summary>Forgets the changes that are held back, and returns the position of the earliest.</summary>
@@ -116,6 +120,7 @@ internal sealed class FollowIndex
         foreach (var range in _held)
             (first, range.Held) = (Math.Min(first, range.Held), -1);
         _held.Clear();
+        _heldFollows = 0;
         return first;
     }
 

@@ -44,11 +44,14 @@ internal sealed class RowWatches
     private readonly Queue<byte[]> _changed = new();
     private readonly TurnMeter _meter;
 
+    /// <summary>The next watch of the row that is being marked, and the number of that row's change.</summary>
+    private (RowWatch? Watch, long Change) _marking;
+
     public RowWatches(TurnMeter meter) => (_meter, _find) = (meter, _first.GetAlternateLookup<ReadOnlySpan<byte>>());
 
     public long Changes { get; private set; }
 
-    public bool IsBehind => _changed.Count > 0;
+    public bool IsBehind => _changed.Count > 0 || _marking.Watch is not null;
 
     public int Count { get; private set; }
 
@@ -70,6 +73,8 @@ internal sealed class RowWatches
             return;
         watch.IsRemoved = true;
         Count--;
+        if (_marking.Watch == watch)
+            _marking.Watch = watch.Next;
         if (watch.Next is { } next)
             next.Previous = watch.Previous;
         if (watch.Previous is { } previous)
@@ -80,28 +85,26 @@ internal sealed class RowWatches
             _first.Remove(watch.FullKey);
     }
 
-    /// <summary>Sends a change to the watches of its row, or leaves the row to <see cref="CatchUp"/> if the meter refuses.</summary>
+    /// <summary>Sends a change to the watches of its row, and leaves the rest to <see cref="CatchUp"/> when the meter refuses.</summary>
     public void Notify(in RowChange change)
     {
         if (Count == 0 || !_find.TryGetValue(FullKeyOf(change.Kind, change.Name, change.Key), out var watch))
             return;
         Changes++;
         var enclosing = _meter.Current;
-        if (!_meter.MayStep(TurnActivity.Notifying))
-        {
-            _meter.Spend(Work.Lookup);
-            if (!_lastChanges.ContainsKey(watch.FullKey))
-                _changed.Enqueue(watch.FullKey);
-            _lastChanges[watch.FullKey] = Changes;
-            return;
-        }
-        for (RowWatch? next; watch is not null; watch = next)
+        for (RowWatch? next; watch is not null && _meter.MayStep(TurnActivity.Notifying); watch = next)
         {
             next = watch.Next;
-            _meter.Spend(Work.Visit);
+            _meter.Spend(Work.Lookup);
             watch.Client.Notify(watch, change);
         }
         _meter.Resume(enclosing);
+        if (watch is null)
+            return;
+        _meter.Spend(Work.Lookup);
+        if (!_lastChanges.ContainsKey(watch.FullKey))
+            _changed.Enqueue(watch.FullKey);
+        _lastChanges[watch.FullKey] = Changes;
     }
 
     /// <summary>Marks the watches of the changed rows as late, as far as the meter allows.</summary>
@@ -109,15 +112,17 @@ internal sealed class RowWatches
     {
         while (IsBehind && _meter.MayStep(TurnActivity.Notifying))
         {
+            _meter.Spend(Work.Lookup);
+            if (_marking.Watch is { } watch)
+            {
+                _marking.Watch = watch.Next;
+                if (watch.SeenChanges < _marking.Change)
+                    watch.Client.MarkLate(watch);
+                continue;
+            }
             byte[] key = _changed.Dequeue();
             _lastChanges.Remove(key, out long last);
-            _meter.Spend(Work.Lookup);
-            for (var watch = _first.GetValueOrDefault(key); watch is not null; watch = watch.Next)
-            {
-                _meter.Spend(Work.Visit);
-                if (watch.SeenChanges < last)
-                    watch.Client.MarkLate(watch);
-            }
+            _marking = (_first.GetValueOrDefault(key), last);
         }
     }
 

@@ -99,9 +99,13 @@ internal static class MessageCases
         stopped.Kill();
         var clients = t.TypedClients(t.N / 1_000);
         t.Prepare(i => Subscribe(clients[i / 1_000], i, Topic(i)));
-        t.Measure(t.N, () => t.Cluster.Start(stopped));
-        var sender = t.Prepare(1, _ => new TypedClient(t.Cluster, stopped))[0];
-        t.Prepare(100, i => sender.Ask(Messages, Topic(t.N - 1 - i), MessageOperation.Send, AnyRecipient, Payload).Then(AssertTaken));
+        t.Measure(t.N, () =>
+        {
+            t.Cluster.Start(stopped);
+            var sender = t.Prepare(1, _ => new TypedClient(t.Cluster, stopped))[0];
+            foreach (int i in new[] { 0, t.N / 2, t.N - 1 }) // it serves before it knows all topics
+                sender.Ask(Messages, Topic(i), MessageOperation.Send, AnyRecipient, Payload).Then(AssertTaken);
+        });
     }
 
     private static void ForgetTopics(Trial t)

@@ -19,6 +19,16 @@ internal static class WatchCases
             new("map is followed", "watchers x changes of one batch", FollowBatch) { Size = 50, StepRows = static n => n },
             new("map is followed", "watchers x single changes", FollowSingleChanges) { Size = 50 },
             new("rows are watched", "watchers x changes of one batch", WatchBatch) { Size = 40, StepRows = static n => n },
+            new("keys are followed", "clients x keys of one batch", FollowKeys) { Size = 40, StepRows = static n => n },
+            new("one row is followed", "clients x their follows of it", static t => ChangeOneRow(t, static c => c.Follow(Map, "p")))
+            {
+                Size = 40,
+                StepRows = static n => n,
+            },
+            new("one row is watched", "clients x their watches of it", static t => ChangeOneRow(t, static c => c.Watch(Map, "p", Key(0))))
+            {
+                Size = 40,
+            },
             new("watchers disconnect", "clients x watches and follows", Disconnect) { Size = 30 },
             new("interests are renewed", "clients x follows", RenewInterests) { Size = 40 },
             new("ranges overlap", "distinct ranges x one change", ChangeOverlapping) { Size = 2_000, StepRows = static _ => 100 },
@@ -44,6 +54,22 @@ internal static class WatchCases
 
     private static void WatchBatch(Trial t) => MeasureFanOut(t, Watchers(t), () => Fill(t));
 
+    private static void FollowKeys(Trial t) => MeasureFanOut(t, KeyFollowers(t), () => Fill(t));
+
+    private static void ChangeOneRow(Trial t, Func<TypedClient, Call> subscribe)
+    {
+        var clients = t.TypedClients(t.N);
+        t.Prepare(t.N * t.N, i => subscribe(clients[i / t.N]));
+        MeasureFanOut(t, clients, () => Write(t, Data.Set(Key(0))));
+    }
+
+    private static List<TypedClient> KeyFollowers(Trial t)
+    {
+        var clients = t.TypedClients(t.N);
+        t.Prepare(t.N * t.N, i => clients[i / t.N].Follow(Map, t.Name, Key(i % t.N), Key(i % t.N) + "\0"));
+        return clients;
+    }
+
     private static List<TypedClient> Followers(Trial t)
     {
         var clients = t.TypedClients(t.N);
@@ -66,8 +92,7 @@ internal static class WatchCases
 
     private static void RenewInterests(Trial t)
     {
-        var clients = t.TypedClients(t.N);
-        t.Prepare(t.N * t.N, i => clients[i / t.N].Follow(Map, t.Name, Key(i % t.N), Key((i % t.N) + 1)));
+        KeyFollowers(t);
         t.Measure(t.N * t.N, () =>
         {
             t.Cluster.Run(31_000);

@@ -98,6 +98,49 @@ public sealed partial class ManyConnectionsTests
         }
     }
 
+    /// <summary>A leader that read its links last would miss its followers' replies, and step down.</summary>
+    [LinuxFact]
+    public void A_link_is_read_in_the_first_turn_although_more_clients_are_ready_than_a_turn_reads()
+    {
+        using var host = new TestHost("epoll");
+        host.Loop.Start();
+        int openAtRead = 0;
+        var link = DelegateOwner.Echo();
+        var echo = link.Bytes;
+        link.Bytes = (connection, bytes) =>
+        {
+            openAtRead = host.Network.Count;
+            return echo(connection, bytes);
+        };
+        using var peer = TestHost.Connect(
+            host.Listen(connection =>
+            {
+                connection.Urgent = true;
+                return link;
+            })
+        );
+        peer.Send("x"u8);
+        TestHost.ReadAll(peer, 1);
+        var clients = new List<Descriptor>();
+        try
+        {
+            Dial(host.Listen(_ => DelegateOwner.Echo()), 4 * EpollNetwork.EventsPerTurn, clients);
+            Wait.Until(() => host.Invoke(() => host.Network.Count) > clients.Count, "the server accepts all connections");
+            host.Loop.Post(() =>
+            {
+                clients.ForEach(static client => client.Dispose());
+                peer.Send("y"u8);
+            });
+
+            TestHost.ReadAll(peer, 1);
+            Assert.InRange(openAtRead, clients.Count - EpollNetwork.EventsPerTurn, clients.Count + 1);
+        }
+        finally
+        {
+            clients.ForEach(static client => client.Dispose());
+        }
+    }
+
     private static unsafe void Dial(string address, int count, List<Descriptor> clients)
     {
         var to = System.Net.IPEndPoint.Parse(address).Serialize();
