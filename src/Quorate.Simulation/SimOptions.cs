@@ -59,6 +59,9 @@ public enum WorldKind
 
     /// <summary>Identical instances that form a cluster, replace each other, and meet other clusters of their name.</summary>
     Joining,
+
+    /// <summary>The instances of <see cref="Joining"/> under single actions, with draining applications and final backups.</summary>
+    Fleet,
 }
 
 /// <summary>The options of a run. Together with the seed, they determine it completely.</summary>

@@ -28,6 +28,7 @@ internal static class SimRun
             WorldKind.Keys or WorldKind.Revocations => RunServed(seed, options),
             WorldKind.Scale => RunScale(seed, options),
             WorldKind.Joining => RunJoining(seed, options),
+            WorldKind.Fleet => RunFleet(seed, options),
             WorldKind.Pbft => RunPbft(seed, options),
             WorldKind.Swim => RunSwim(seed, options),
             WorldKind.Commit => RunCommit(seed, options),
@@ -110,6 +111,15 @@ internal static class SimRun
     private static SimOutcome RunJoining(ulong seed, SimOptions options)
     {
         var world = new Joining.JoiningWorld(seed, options);
+        return Watch(seed, world.Run, world.Fleet.Schedule, world.Fleet.Fabric.Trace, world.Faults.Tally, options.Timeline) with
+        {
+            Operations = world.Operations,
+        };
+    }
+
+    private static SimOutcome RunFleet(ulong seed, SimOptions options)
+    {
+        var world = new Joining.FleetWorld(seed, options);
         return Watch(seed, world.Run, world.Fleet.Schedule, world.Fleet.Fabric.Trace, world.Faults.Tally, options.Timeline) with
         {
             Operations = world.Operations,

@@ -73,7 +73,7 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
 
     private void ShrinkAndSave(SimOutcome outcome, SimOptions options, Action<string> print, Action<string> doing)
     {
-        if (options.World is WorldKind.Commit or WorldKind.Scale or WorldKind.Joining)
+        if (options.World is WorldKind.Commit or WorldKind.Scale or WorldKind.Joining or WorldKind.Fleet)
             return; // the trace is sufficient
         if (options.World is WorldKind.Pbft or WorldKind.Swim or WorldKind.Convergent or WorldKind.Tree)
         {

@@ -22,7 +22,7 @@ internal sealed class SimWorlds
             "pbft" => ["busy", "served", "typed", "queues", "revocations"],
             "primary-backup" => ["core", "calm", "busy"],
             "2pc" or "3pc" or "3pc-cut" or "swim" or "gossip" => [],
-            "totem" => [.. Names.Except(["tree", "scale", "joining"])],
+            "totem" => [.. Names.Except(["tree", "scale", "joining", "fleet"])],
             _ => [.. Names.Except(["tree"])],
         };
         if (world is not null && !supported.Contains(world))
@@ -48,6 +48,7 @@ internal sealed class SimWorlds
             (_, "rumours") => _ => WorldKind.Rumours,
             (_, "revocations") => _ => WorldKind.Revocations,
             (_, "joining") => _ => WorldKind.Joining,
+            (_, "fleet") => _ => WorldKind.Fleet,
             (_, "tree") => _ => WorldKind.Tree,
             (_, "calm") => _ => WorldKind.Calm,
             (_, "busy") => _ => WorldKind.Busy,
@@ -68,7 +69,7 @@ internal sealed class SimWorlds
     ["raft", "multi-paxos", "zab", "totem", "caspaxos", "pbft", "primary-backup", "2pc", "3pc", "3pc-cut", "swim", "gossip"];
 
     public static string[] Names { get; } =
-    ["core", "calm", "busy", "served", "typed", "queues", "groups", "keys", "rumours", "tree", "scale", "revocations", "joining"];
+    ["core", "calm", "busy", "served", "typed", "queues", "groups", "keys", "rumours", "tree", "scale", "revocations", "joining", "fleet"];
 
     public SimOptions Of(ulong seed, SimOptions options) => options with { World = _kindOf(seed), Protocol = _core };
 

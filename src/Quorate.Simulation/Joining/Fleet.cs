@@ -2,6 +2,7 @@ using Quorate.Runtime.Joining;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Network;
+using Quorate.Simulation.Scale;
 using Quorate.Simulation.Served;
 using Quorate.Simulation.Time;
 using Quorate.Wire;
@@ -19,6 +20,8 @@ internal sealed class Fleet : IMemberWorld
     private readonly List<SimInstance> _all = [];
     private readonly Dictionary<int, DigestChecker> _digests = [];
     private Prng _seeds;
+    private Action[] _checks = [];
+    private long _nextCheck;
     private ulong _servingCluster;
     private (long Index, int Voters) _configuration;
 
@@ -91,6 +94,18 @@ internal sealed class Fleet : IMemberWorld
     public GroupRow? Group => Leader?.Member.Groups!.Catalog.Groups is [var only] ? only : null;
 
     public long Below(long bound) => _seeds.Below(bound);
+
+    /// <summary>Draws one of the items, or the default value if there is none.</summary>
+    public T? Any<T>(T[] items) => items.Length == 0 ? default : items[Below(items.Length)];
+
+    /// <summary>Runs checks between the turns of the members, every 20 ms and when a departure has ended.</summary>
+    public void Watch(params Action[] checks) => _checks = checks;
+
+    public void Require(bool holds, string invariant)
+    {
+        if (!holds)
+            throw new BreachException(invariant, EndOfLog());
+    }
 
     public DigestChecker DigestsOf(int partition) =>
         AllowsSecondCluster ? new()
@@ -174,13 +189,20 @@ internal sealed class Fleet : IMemberWorld
             PauseMicros = 100_000,
         };
 
+    /// <summary>Starts a client that writes to one cluster every second, and checks its earlier writes.</summary>
+    public ScaleWriter NewLedger(ulong cluster)
+    {
+        var caller = new ScriptedCaller(Fabric, [], NewClock(), "writer", (ulong)Below(long.MaxValue)) { ServersOf = _ => [ClientName] };
+        Fabric.Resolve = name => name == ClientName ? Any(this.MembersOf(cluster))?.ClientAddress : null;
+        return new ScaleWriter(caller, pauseMicros: Second);
+    }
+
     public void Run(long micros) => Schedule.RunFor(micros);
 
     public void Keep(Func<bool> holds, string invariant, long micros)
     {
         for (long end = Schedule.NowMicros + micros; Schedule.NowMicros < end; Run(10_000))
-            if (!holds())
-                throw new BreachException(invariant, EndOfLog());
+            Require(holds(), invariant);
     }
 
     public void Until(Func<bool> isReached, string what, long timeoutMicros = 60 * Second)
@@ -200,10 +222,11 @@ internal sealed class Fleet : IMemberWorld
 
     public void OnTurn(SimMember member)
     {
+        if (Schedule.NowMicros >= _nextCheck || member.Member.Managed!.Stop.HasDeparted)
+            RunChecks();
         if (!member.Member.Sessions.Leading || AllowsSecondCluster)
             return;
-        if (_servingCluster != 0 && _servingCluster != member.Member.ClusterId)
-            throw new BreachException("OneCluster", EndOfLog());
+        Require(_servingCluster == 0 || _servingCluster == member.Member.ClusterId, "OneCluster");
         _servingCluster = member.Member.ClusterId;
         var sessions = member.Member.Sessions;
         if (sessions.ConfigurationIndex < _configuration.Index)
@@ -215,11 +238,16 @@ internal sealed class Fleet : IMemberWorld
             throw new BreachException("VotersKept", EndOfLog());
         _configuration = (sessions.ConfigurationIndex, voters);
         var named = member.Member.Groups!.Catalog.Groups.SelectMany(static g => g.Partitions).SelectMany(static p => p.Present.Members);
-        if (named.Any(m => sessions.Configuration.Find(m.Id) is null))
-            throw new BreachException("LastCopyKept", EndOfLog());
+        Require(named.All(m => sessions.Configuration.Find(m.Id) is not null), "LastCopyKept");
     }
 
     public void OnStopped(SimMember member) => ((SimInstance)member).EndInstance();
+
+    private void RunChecks()
+    {
+        _nextCheck = Schedule.NowMicros + 20_000;
+        Array.ForEach(_checks, static check => check());
+    }
 
     /// <summary>Expects a new cluster, because all disks are lost.</summary>
     public void ForgetCluster()

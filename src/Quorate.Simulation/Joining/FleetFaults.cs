@@ -1,17 +1,36 @@
 using Quorate.Simulation.Faults;
+using Quorate.Simulation.Network;
 
 namespace Quorate.Simulation.Joining;
 
-/// <summary>Injects the network faults and wrong DNS answers of a <see cref="JoiningWorld"/>, and counts all of its faults.</summary>
+/// <summary>Injects the network faults and wrong DNS answers of a <see cref="Fleet"/>, and counts all of its faults.</summary>
 internal sealed class FleetFaults(Fleet fleet)
 {
     private readonly Func<SimInstance, string[]> _correctDiscovery = fleet.Discovery;
+    private readonly Delay _usualDelay = fleet.Fabric.Usual;
 
     public FaultTally Tally { get; } = new();
 
     public FaultPhase Phase { get; set; }
 
-    public void Count(FaultKind kind) => Tally.Struck(kind, 1 << (int)Phase);
+    /// <summary>Gets the time at which the network or DNS last changed.</summary>
+    public long ChangedAt { get; private set; }
+
+    public void Count(FaultKind kind)
+    {
+        Tally.Struck(kind, 1 << (int)Phase);
+        if (kind is FaultKind.Partition or FaultKind.OneWay or FaultKind.ConnectionCut or FaultKind.LyingHint)
+            ChangedAt = fleet.Schedule.NowMicros;
+    }
+
+    /// <summary>Determines whether an instance resolves another one, and both can dial each other.</summary>
+    public bool Sees(SimInstance self, SimInstance other) =>
+        fleet.Fabric.IsOpen(self.Network.Number, other.Network.Number)
+        && fleet.Fabric.IsOpen(other.Network.Number, self.Network.Number)
+        && fleet.Discovery(self).Contains(other.PeerAddress);
+
+    /// <summary>Makes all packets take longer than a lone member needs to start, or restores their usual delay.</summary>
+    public void Slow(bool isSlow) => fleet.Fabric.Usual = isSlow ? new(30_000, 1_000) : _usualDelay;
 
     /// <summary>Drops the packets between two sides, or lets only one side dial the other.</summary>
     public void Drop(SimInstance[] first, SimInstance[] second)
@@ -70,5 +89,6 @@ internal sealed class FleetFaults(Fleet fleet)
     {
         fleet.Fabric.Heal();
         fleet.Discovery = _correctDiscovery;
+        ChangedAt = fleet.Schedule.NowMicros;
     }
 }

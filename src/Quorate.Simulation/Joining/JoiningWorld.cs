@@ -1,6 +1,5 @@
 using Quorate.Simulation.Faults;
 using Quorate.Simulation.Scale;
-using Quorate.Simulation.Served;
 
 namespace Quorate.Simulation.Joining;
 
@@ -80,13 +79,7 @@ internal sealed class JoiningWorld
         ulong cluster = Fleet.Leader!.Member.ClusterId;
         if (Fleet.Below(3) == 0)
             Fleet.CreateGroup(Fleet.Protocol, partitions: 1);
-        var caller = new ScriptedCaller(Fleet.Fabric, [], Fleet.NewClock(), "writer", (ulong)Fleet.Below(long.MaxValue))
-        {
-            ServersOf = _ => [Fleet.ClientName],
-        };
-        Fleet.Fabric.Resolve = name =>
-            name == Fleet.ClientName && Fleet.MembersOf(cluster) is [_, ..] members ? Any(members).ClientAddress : null;
-        _writer = new ScaleWriter(caller, pauseMicros: Second);
+        _writer = Fleet.NewLedger(cluster);
         foreach (int partition in (Fleet.Group?.Partitions.Select(static p => p.Number) ?? []).Prepend(0))
             _writer.Add(partition);
         Audit();

@@ -30,7 +30,15 @@ internal sealed class SimInstance(Fleet fleet, int number, SimClock clock, SimDi
     public bool IsReady => Serves ? Member.HasCaughtUp : !IsMember && Instance is { Candidacy.IsStandby: true };
 
     /// <summary>Gets a value indicating whether it was told to stop.</summary>
-    public bool IsStopping { get; private set; }
+    public bool IsStopping => StoppingSince != Instant.Never;
+
+    public long StoppingSince { get; private set; } = Instant.Never;
+
+    /// <summary>Gets the time at which the present instance started.</summary>
+    public long InstanceSince { get; private set; }
+
+    /// <summary>Gets the time at which its member started.</summary>
+    public long MemberSince { get; private set; }
 
     /// <summary>Gets or sets the writer of the backups of its departures.</summary>
     public IDepartureBackups? Backups
@@ -78,16 +86,16 @@ internal sealed class SimInstance(Fleet fleet, int number, SimClock clock, SimDi
     {
         if (!_startsAgain)
         {
-            (Lifecycle, IsStopping, Failure) = (new(), false, null);
+            (Lifecycle, StoppingSince, Failure) = (new(), Instant.Never, null);
             _inputs.Clear();
         }
         if (!Network.Powered)
             Network.PowerOn();
         var settings = Settings with { Address = PeerAddress, ListenAddress = PeerAddress };
         Instance = new Instance(settings, Lifecycle, JoinDirectory.Open(Disk, Storage, Seed), Network, this, Now) { Backups = Backups };
-        (_startsAgain, _nextResolve) = (false, 0);
+        (_startsAgain, _nextResolve, InstanceSince) = (false, 0, fleet.Schedule.NowMicros);
         if (Instance is { Id.IsNone: false, IsSuspended: false })
-            StartMember();
+            StartOwnMember();
         WakeAfter(0);
     }
 
@@ -114,9 +122,16 @@ internal sealed class SimInstance(Fleet fleet, int number, SimClock clock, SimDi
             CandidateTurn();
     }
 
+    private void StartOwnMember()
+    {
+        MemberSince = fleet.Schedule.NowMicros;
+        StartMember();
+        SeeDirectory();
+    }
+
     private void BeginStop(LifecycleInput input)
     {
-        IsStopping = true;
+        StoppingSince = Math.Min(StoppingSince, fleet.Schedule.NowMicros);
         if (Settings.IsDisposable)
             _inputs.Enqueue(LifecycleInput.DiskWillNotReturn);
         Send(input);
@@ -141,7 +156,7 @@ internal sealed class SimInstance(Fleet fleet, int number, SimClock clock, SimDi
         {
             fleet.OnAdmitted(this);
             if (Alive)
-                StartMember();
+                StartOwnMember();
         }
         else
             WakeAt(Clock.WorldOf(Instance.NextWake) + 1);

@@ -51,6 +51,9 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
 
     public bool IsBlocked(int from, int to) => _blocked.Contains((from, to));
 
+    /// <summary>Determines whether one machine can dial another, and send to it.</summary>
+    public bool IsOpen(int from, int to) => !IsBlocked(from, to) && !_filters.Any(filter => filter.From == from && filter.To == to);
+
     /// <summary>
     /// Holds back all data from one machine to another. Blocks are counted, so each needs its own <see cref="Unblock"/>, unless <see
     /// cref="Heal"/> removes them all.

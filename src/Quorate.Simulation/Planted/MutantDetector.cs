@@ -16,9 +16,6 @@ internal sealed record DetectionResult(PlantedBug Bug, DetectionMethod? By, stri
 /// <summary>Verifies that a planted bug is detected: a simulation or scenario must fail with the bug and pass without it.</summary>
 internal static class MutantDetector
 {
-    /// <summary>The default options, with the usual length of the fault phase.</summary>
-    public static SimOptions Options { get; } = new();
-
     /// <summary>
     /// Tries the detection methods in order until one succeeds. <paramref name="seenFirst"/> tries the recorded seed first.
     /// </summary>
@@ -29,75 +26,7 @@ internal static class MutantDetector
         {
             var caught = method.Tool switch
             {
-                DetectionTool.Core => Seeds(bug, method, mutant, Options with { World = WorldKind.Core }, seenFirst, stopped),
-                DetectionTool.Varied => Seeds(
-                    bug,
-                    method,
-                    mutant,
-                    Options with
-                    {
-                        Varied = true,
-                        Protocol = method.Name,
-                    },
-                    seenFirst,
-                    stopped
-                ),
-                DetectionTool.Served => Seeds(bug, method, mutant, Options with { World = WorldKind.Served }, seenFirst, stopped),
-                DetectionTool.Typed => Seeds(bug, method, mutant, Typed(method.Name), seenFirst, stopped),
-                DetectionTool.Queues => Seeds(
-                    bug,
-                    method,
-                    mutant,
-                    Options with
-                    {
-                        World = WorldKind.Queues,
-                        FaultMicros = 6_000_000,
-                    },
-                    seenFirst,
-                    stopped
-                ),
-                DetectionTool.Groups => Seeds(
-                    bug,
-                    method,
-                    mutant,
-                    Options with
-                    {
-                        World = WorldKind.Groups,
-                        FaultMicros = 6_000_000,
-                    },
-                    seenFirst,
-                    stopped
-                ),
-                DetectionTool.Keys => Seeds(
-                    bug,
-                    method,
-                    mutant,
-                    Options with
-                    {
-                        World = WorldKind.Keys,
-                        FaultMicros = 6_000_000,
-                    },
-                    seenFirst,
-                    stopped
-                ),
-                DetectionTool.Cas => Seeds(
-                    bug,
-                    method,
-                    mutant,
-                    Options with
-                    {
-                        World = WorldKind.Cas,
-                        FaultMicros = 2_000_000,
-                    },
-                    seenFirst,
-                    stopped
-                ),
-                DetectionTool.Pbft => Seeds(bug, method, mutant, Options with { World = WorldKind.Pbft }, seenFirst, stopped),
-                DetectionTool.Backup => Seeds(bug, method, mutant, Options with { Protocol = "primary-backup" }, seenFirst, stopped),
-                DetectionTool.Swim => Seeds(bug, method, mutant, Options with { World = WorldKind.Swim }, seenFirst, stopped),
-                DetectionTool.Commit => Seeds(bug, method, mutant, Commit(method.Name), seenFirst, stopped),
-                DetectionTool.Convergent => Seeds(bug, method, mutant, Options with { World = WorldKind.Convergent }, seenFirst, stopped),
-                DetectionTool.Tree => Seeds(bug, method, mutant, Options with { World = WorldKind.Tree }, seenFirst, stopped),
+                DetectionTool.Seeds => Seeds(bug, method, mutant, method.Options!, seenFirst, stopped),
                 DetectionTool.Play => RunScenario(bug, method, mutant),
                 DetectionTool.Explorer => Explore(bug, method, mutant),
                 _ => null,
@@ -109,16 +38,6 @@ internal static class MutantDetector
         }
         return new DetectionResult(bug, null, null, 0, 0, null);
     }
-
-    private static SimOptions Commit(string protocol) => Options with { World = WorldKind.Commit, Protocol = protocol };
-
-    private static SimOptions Typed(string protocol) =>
-        Options with
-        {
-            World = WorldKind.Typed,
-            FaultMicros = 8_000_000,
-            Protocol = protocol.Length > 0 ? protocol : Options.Protocol,
-        };
 
     private static DetectionResult? Seeds(
         PlantedBug bug,

@@ -1,28 +1,10 @@
 namespace Quorate.Simulation.Planted;
 
-/// <summary>
-/// The simulation or tool that detects a planted bug. Values without a comment run seeds of the <see cref="WorldKind"/> with the same name.
-/// </summary>
+/// <summary>The tool that detects a planted bug.</summary>
 internal enum DetectionTool
 {
-    Core,
-
-    /// <summary>Seeds of the core simulation with <see cref="SimOptions.Varied"/>.</summary>
-    Varied,
-    Served,
-    Typed,
-    Queues,
-    Groups,
-    Keys,
-    Cas,
-    Pbft,
-
-    /// <summary>Seeds of the core simulation with primary-backup.</summary>
-    Backup,
-    Swim,
-    Commit,
-    Convergent,
-    Tree,
+    /// <summary>Seeds of a simulation.</summary>
+    Seeds,
 
     /// <summary>A scenario file (tests/Quorate.Simulation.Tests/Scenarios) that passes without the bug.</summary>
     Play,
@@ -35,7 +17,7 @@ internal enum DetectionTool
 }
 
 /// <summary>One way to detect a planted bug.</summary>
-/// <param name="Name">The name of the scenario or test. For seeds, it is the protocol, or empty for the default.</param>
+/// <param name="Name">The name of the simulation, scenario or test.</param>
 /// <param name="Bound">The number of seeds within which the bug must be detected, or the explorer's number of proposals.</param>
 /// <param name="Seen">A seed known to detect the bug, which CI tries first, or 0. For the explorer, the number of timeouts.</param>
 internal sealed record DetectionMethod(DetectionTool Tool, string Name, int Bound, int Seen)
@@ -43,26 +25,15 @@ internal sealed record DetectionMethod(DetectionTool Tool, string Name, int Boun
     /// <summary>Whether the method uses seeds, a scenario or the explorer, rather than a separate test.</summary>
     public bool Simulated => Tool != DetectionTool.Story;
 
+    /// <summary>Gets the options of the simulation.</summary>
+    public SimOptions? Options { get; init; }
+
     public override string ToString() =>
         Tool switch
         {
+            DetectionTool.Seeds => $"{Name}, {Bound} seeds",
             DetectionTool.Play => "scenario " + Name,
-            DetectionTool.Story => Name,
-            DetectionTool.Explorer => "explorer",
-            DetectionTool.Core => $"core, {Bound} seeds",
-            DetectionTool.Varied => $"varied core, {Bound} seeds of {Name}",
-            DetectionTool.Typed => $"typed, {Bound} seeds{(Name.Length > 0 ? " of " + Name : "")}",
-            DetectionTool.Queues => $"queues, {Bound} seeds",
-            DetectionTool.Groups => $"groups, {Bound} seeds",
-            DetectionTool.Keys => $"keys, {Bound} seeds",
-            DetectionTool.Cas => $"registers, {Bound} seeds",
-            DetectionTool.Pbft => $"pbft, {Bound} seeds",
-            DetectionTool.Swim => $"swim, {Bound} seeds",
-            DetectionTool.Commit => $"{Name}, {Bound} seeds",
-            DetectionTool.Convergent => $"gossip, {Bound} seeds",
-            DetectionTool.Tree => $"trees, {Bound} seeds",
-            DetectionTool.Backup => $"backups, {Bound} seeds",
-            _ => $"served, {Bound} seeds",
+            _ => Name,
         };
 }
 

@@ -1,12 +1,32 @@
 using System.Globalization;
 using System.Reflection;
-using System.Text;
 
 namespace Quorate.Simulation.Planted;
 
-/// <summary>Loads the planted bugs from catalogue.txt and generates docs/internals/evidence/mutants.md.</summary>
+/// <summary>Loads the planted bugs from catalogue.txt.</summary>
 internal static class PlantedBugCatalog
 {
+    /// <summary>The simulations that a row can name.</summary>
+    private static readonly Dictionary<string, SimOptions> s_simulations = new()
+    {
+        ["core"] = new(),
+        ["varied"] = new() { Varied = true },
+        ["backup"] = new() { Protocol = "primary-backup" },
+        ["served"] = new() { World = WorldKind.Served },
+        ["typed"] = new() { World = WorldKind.Typed, FaultMicros = 8_000_000 },
+        ["queues"] = new() { World = WorldKind.Queues, FaultMicros = 6_000_000 },
+        ["groups"] = new() { World = WorldKind.Groups, FaultMicros = 6_000_000 },
+        ["keys"] = new() { World = WorldKind.Keys, FaultMicros = 6_000_000 },
+        ["cas"] = new() { World = WorldKind.Cas, FaultMicros = 2_000_000 },
+        ["gossip"] = new() { World = WorldKind.Convergent },
+        ["tree"] = new() { World = WorldKind.Tree },
+        ["pbft"] = new() { World = WorldKind.Pbft },
+        ["swim"] = new() { World = WorldKind.Swim },
+        ["2pc"] = new() { World = WorldKind.Commit, Protocol = "2pc" },
+        ["3pc"] = new() { World = WorldKind.Commit, Protocol = "3pc" },
+        ["fleet"] = new() { World = WorldKind.Fleet },
+    };
+
     /// <summary>All planted bugs, in file order.</summary>
     public static IReadOnlyList<PlantedBug> All { get; } = Parse(Text("catalogue.txt"));
 
@@ -39,52 +59,20 @@ internal static class PlantedBugCatalog
     {
         string[] words = text.Split(' ');
         int Number(int at) => words.Length > at ? int.Parse(words[at], CultureInfo.InvariantCulture) : 0;
+        if (s_simulations.TryGetValue(words[0], out var options))
+            return words.Length > 3
+                ? new(DetectionTool.Seeds, $"{words[0]} with {words[3]}", Number(1), Number(2))
+                {
+                    Options = options with { Protocol = words[3] },
+                }
+                : new(DetectionTool.Seeds, words[0], Number(1), Number(2)) { Options = options };
         return words[0] switch
         {
-            "core" => new DetectionMethod(DetectionTool.Core, "", Number(1), Number(2)),
-            "varied" => new DetectionMethod(DetectionTool.Varied, words[3], Number(1), Number(2)),
-            "served" => new DetectionMethod(DetectionTool.Served, "", Number(1), Number(2)),
-            "typed" => new DetectionMethod(DetectionTool.Typed, words.Length > 3 ? words[3] : "", Number(1), Number(2)),
-            "queues" => new DetectionMethod(DetectionTool.Queues, "", Number(1), Number(2)),
-            "groups" => new DetectionMethod(DetectionTool.Groups, "", Number(1), Number(2)),
-            "keys" => new DetectionMethod(DetectionTool.Keys, "", Number(1), Number(2)),
-            "cas" => new DetectionMethod(DetectionTool.Cas, "", Number(1), Number(2)),
-            "gossip" => new DetectionMethod(DetectionTool.Convergent, "", Number(1), Number(2)),
-            "tree" => new DetectionMethod(DetectionTool.Tree, "", Number(1), Number(2)),
-            "pbft" => new DetectionMethod(DetectionTool.Pbft, "", Number(1), Number(2)),
-            "swim" => new DetectionMethod(DetectionTool.Swim, "", Number(1), Number(2)),
-            "2pc" or "3pc" => new DetectionMethod(DetectionTool.Commit, words[0], Number(1), Number(2)),
-            "backup" => new DetectionMethod(DetectionTool.Backup, "", Number(1), Number(2)),
             "play" => new DetectionMethod(DetectionTool.Play, words[1], 0, 0),
-            "explorer" => new DetectionMethod(DetectionTool.Explorer, "", Number(1), Number(2)),
+            "explorer" => new DetectionMethod(DetectionTool.Explorer, "explorer", Number(1), Number(2)),
             _ => new DetectionMethod(DetectionTool.Story, text, 0, 0),
         };
     }
-
-    /// <summary>Generates the tables of docs/internals/evidence/mutants.md.</summary>
-    public static string Table()
-    {
-        var page = new StringBuilder();
-        string section = "";
-        foreach (var bug in All)
-        {
-            if (bug.Section != section)
-            {
-                section = bug.Section;
-                page.Append(CultureInfo.InvariantCulture, $"\n### {section}\n\n")
-                    .Append("| planted bug | violated rule | origin | what fails | caught by |\n")
-                    .Append("|---|---|---|---|---|\n");
-            }
-            page.Append(
-                CultureInfo.InvariantCulture,
-                $"| {bug.Name} | {bug.Rule} | {bug.Origin} | {bug.Promise} | {string.Join("; ", bug.Methods.Select(Describe))} |\n"
-            );
-        }
-        return page.ToString();
-    }
-
-    private static string Describe(DetectionMethod method) =>
-        method.Tool == DetectionTool.Play ? $"scenario `{method.Name}`" : method.ToString();
 
     internal static string Text(string name)
     {

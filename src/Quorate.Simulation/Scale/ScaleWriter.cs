@@ -15,7 +15,6 @@ internal sealed class ScaleWriter
     private readonly Queue<int> _urgent = new(),
         _rotation = new();
     private readonly long _pauseMicros;
-    private long _lastKey;
 
     /// <param name="pauseMicros">The pause between two visits.</param>
     public ScaleWriter(ScriptedCaller caller, long pauseMicros = 250_000)
@@ -26,6 +25,10 @@ internal sealed class ScaleWriter
 
     /// <summary>Gets the number of reads and writes that were answered and checked.</summary>
     public long Operations { get; private set; }
+
+    public long LastSent { get; private set; }
+
+    public long LastAcknowledged { get; private set; }
 
     /// <summary>Gets whether each partition had a complete visit after <see cref="Add"/> or <see cref="Audit"/>.</summary>
     public bool IsCurrent => _urgent.Count == 0;
@@ -76,14 +79,14 @@ internal sealed class ScaleWriter
                 throw new BreachException("NothingIsLost", $"partition {partition} acknowledged key {key}, and now answers {read}");
             Operations++;
         }
-        byte[] next = MapChange.KeyOf(++_lastKey);
+        byte[] next = MapChange.KeyOf(++LastSent);
         var write = _caller.Change(partition, s_map, new MapChange(DataAction.Set, next, next, DataCondition.IsAbsent));
         yield return write.IsOver;
         if (write.Code is null)
             yield break;
         if (!write.IsDone)
-            throw new BreachException("AppliedOnce", $"partition {partition} answers {write} for the new key {_lastKey}");
-        keys.Add(_lastKey);
+            throw new BreachException("AppliedOnce", $"partition {partition} answers {write} for the new key {LastSent}");
+        keys.Add(LastAcknowledged = LastSent);
         Operations++;
     }
 }

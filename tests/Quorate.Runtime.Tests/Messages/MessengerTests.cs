@@ -82,6 +82,25 @@ public class MessengerTests
     }
 
     [Fact]
+    public void A_message_reaches_a_listener_whose_topic_has_not_arrived_since_the_link_came_up()
+    {
+        var all = new MessengerCluster(3);
+        FakeMessageClient sender = new(all, 1),
+            listener = new(all, 3);
+        Assert.True(listener.Listen("jobs"));
+        foreach (int peer in new[] { 2, 3 })
+        {
+            all[1].OnLinkDown(new ReplicaId((byte)peer));
+            all.Link(1, peer); // the peer has not noticed, so it sends no topics
+        }
+
+        long[] sent = [sender.Send("jobs", "1"), sender.Send("none", "2")];
+        all.Run();
+
+        Assert.Equal([MessageOutcome.Taken, MessageOutcome.Nobody], sent.Select(query => sender.EndOf(query)!.Value.End));
+    }
+
+    [Fact]
     public void Only_a_slow_subscriber_loses_the_oldest_messages_and_is_told_how_many()
     {
         var all = new MessengerCluster(2);

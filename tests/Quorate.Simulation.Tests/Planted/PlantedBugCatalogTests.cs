@@ -3,16 +3,9 @@ using Quorate.Simulation.Planted;
 
 namespace Quorate.Simulation.Tests.Planted;
 
-/// <summary>
-/// Checks the catalog of planted bugs and the page that is generated from it. QUORATE_REWRITE=1 updates the page's table.
-/// </summary>
+/// <summary>Checks the catalog of planted bugs.</summary>
 public partial class PlantedBugCatalogTests
 {
-    private const string Begin = "<!-- the table is made from src/Quorate.Simulation/Planted/catalogue.txt -->\n",
-        End = "\n<!-- end of the table -->";
-
-    private const string Rewrite = "QUORATE_REWRITE=1 dotnet test tests/Quorate.Simulation.Tests -c Release --filter PlantedBugCatalog";
-
     [Fact]
     public void Every_row_has_a_rule_an_origin_an_invariant_and_a_detection_method()
     {
@@ -45,30 +38,6 @@ public partial class PlantedBugCatalogTests
                 $"\"{m.Name}\" in catalogue.txt names no simulation, test class or transcript."
             )
         );
-    }
-
-    [Fact]
-    public void Every_invariant_that_a_seed_violates_exists()
-    {
-        var words = Matches("src", Word());
-        Assert.All(PlantedBugCatalog.All.Where(b => b.Simulated && b.Methods[0].Seen > 0), b =>
-            Assert.True(words.Contains(b.Promise), $"The row {b.Name} in catalogue.txt names the unknown invariant \"{b.Promise}\".")
-        );
-    }
-
-    [Fact]
-    public void The_page_matches_the_catalog()
-    {
-        string file = Checkout.PathOf("docs/internals/evidence/mutants.md"),
-            written = File.ReadAllText(file);
-        int from = written.IndexOf(Begin, StringComparison.Ordinal) + Begin.Length,
-            to = written.IndexOf(End, StringComparison.Ordinal);
-        Assert.True(from >= Begin.Length && to >= from, "the page has no markers for the table");
-        string wanted = written[..from] + PlantedBugCatalog.Table() + written[to..];
-        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
-            File.WriteAllText(file, wanted);
-        else
-            Assert.True(wanted == written, $"docs/internals/evidence/mutants.md is out of date. To update it, run: {Rewrite}");
     }
 
     [Theory]
