@@ -171,7 +171,7 @@ internal sealed class Journal
     {
         if (_failed is not null)
             return;
-        Mover.Poll();
+        Mover.Poll(now);
         _limit.Poll(now);
         if (_writer.Poll(now, _partitions) is { } submitted)
         {

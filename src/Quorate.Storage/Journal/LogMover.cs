@@ -9,6 +9,9 @@ internal sealed class LogMover(Journal journal)
     private readonly List<PartitionLog> _waiting = []; // logs whose move waits for a read or for the budget
     private readonly List<PartitionLog> _small = []; // logs that are small enough to be moved
     private long _budget;
+    private long _gatheredBytes;
+    private long _polledAt;
+    private bool _hasSubmitted;
     private ulong _vacatedUpTo;
 
     /// <summary>Gets the size up to which a log is moved: 1 MiB with the default 64 MiB segments.</summary>
@@ -16,8 +19,11 @@ internal sealed class LogMover(Journal journal)
     private long MaxTotalBytes => journal.Options.SegmentBytes;
 
     /// <summary>Continues the moves in progress. After a burst, also vacates each segment that becomes the oldest.</summary>
-    public void Poll()
+    public void Poll(Instant now)
     {
+        if (_hasSubmitted && now.Micros != _polledAt) // one turn polls the journal many times
+            (_gatheredBytes, _hasSubmitted) = (0, false);
+        _polledAt = now.Micros;
         for (int i = _waiting.Count - 1; i >= 0; i--)
             if (_waiting[i].ContinueMove())
                 _waiting.RemoveAt(i);
@@ -35,8 +41,17 @@ internal sealed class LogMover(Journal journal)
 
     public void Cancel(PartitionLog log) => _waiting.Remove(log);
 
-    /// <summary>Adds a share of the written bytes to the budget for stuck logs.</summary>
-    public void CountWritten(int bytes) => _budget = Math.Min(_budget + bytes / MovedShare, journal.Options.SegmentBytes / MovedShare);
+    /// <summary>Gets whether this turn and the next batch take more moved entries. A whole segment at once would stall the member.</summary>
+    public bool HasCapacity => _gatheredBytes < journal.Options.SegmentBytes / 32;
+
+    public void CountMoved(int bytes) => _gatheredBytes += bytes;
+
+    /// <summary>Begins the next batch, and adds a share of the written bytes to the budget for stuck logs.</summary>
+    public void CountWritten(int bytes)
+    {
+        _hasSubmitted = true;
+        _budget = Math.Min(_budget + bytes / MovedShare, journal.Options.SegmentBytes / MovedShare);
+    }
 
     /// <summary>Charges a move to that budget, or returns false if the budget is spent.</summary>
     public bool TryCharge(int bytes)

@@ -39,7 +39,7 @@ internal sealed class EntryMover(
         _slowly = slowly;
     }
 
-    /// <summary>Continues a move. Returns false while it waits for a disk read or for its share of writes.</summary>
+    /// <summary>Continues a move. Returns false while it waits for a disk read, the next batch or its share of writes.</summary>
     public bool Continue()
     {
         bool done = MoveLog() && MoveStaged();
@@ -58,13 +58,13 @@ internal sealed class EntryMover(
             _from = i;
             if (!ShouldMove(log[i]))
                 continue;
-            if (_slowly && !budget.TryCharge(reader.RecordBytesOf(i, staged: false)))
+            if (!budget.HasCapacity || (_slowly && !budget.TryCharge(reader.RecordBytesOf(i, staged: false))))
                 return false;
             var read = Read(i, out var entry);
             if (read == EntryRead.Later)
                 return false;
             if (read == EntryRead.Here)
-                gatherer.Move(i, entry, staged: false);
+                Move(i, entry, staged: false);
             else
                 gatherer.MarkDamaged(i); // otherwise it would pin its segment forever
         }
@@ -83,9 +83,15 @@ internal sealed class EntryMover(
                 if (read == EntryRead.Later)
                     return false;
                 if (read == EntryRead.Here)
-                    gatherer.Move(run.First + k, entry, staged: true);
+                    Move(run.First + k, entry, staged: true);
             }
         return true;
+    }
+
+    private void Move(long index, in EntryView entry, bool staged)
+    {
+        budget.CountMoved(Work.Lookup + entry.Payload.Length);
+        gatherer.Move(index, entry, staged);
     }
 
     /// <summary>Reads an entry of the log. If it is not in memory, starts fetching it and the entries after it.</summary>

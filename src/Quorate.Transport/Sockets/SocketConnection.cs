@@ -314,6 +314,12 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     {
         if (Closed || Connecting || WantsWrite || Broken != null)
             return;
+        if (Closing && !Urgent && !_network.MayRelease)
+        {
+            WantsWrite = true; // a later turn sends the last frames
+            _network.MarkInterest(this);
+            return;
+        }
         int unsent = Output.Length - _sent;
         if (unsent > 0 || _tls is { HasUnsent: true })
         {
@@ -429,6 +435,14 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
             _tls?.Shutdown();
         _tls?.Dispose();
         _tls = null;
+        WantsWrite = false;
+        if (Urgent || Connecting || !_network.TryPostponeRelease(this, orderly))
+            Release(orderly);
+    }
+
+    /// <summary>Closes the socket of a closed connection.</summary>
+    public void Release(bool orderly)
+    {
         CloseSocket(orderly);
         _network.Gone(this);
     }

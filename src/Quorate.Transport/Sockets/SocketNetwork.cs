@@ -20,6 +20,9 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     /// <summary>Connections accepted from one listener in one turn.</summary>
     internal const int AcceptsPerTurn = 256;
 
+    /// <summary>Sockets closed in one turn. A member that stops serving disconnects all its clients, and each takes microseconds.</summary>
+    internal const int ReleasesPerTurn = 512;
+
     /// <summary>Microseconds without accepting after the process runs out of descriptors.</summary>
     internal const long AcceptPauseMicros = 100_000;
 
@@ -38,12 +41,14 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     private readonly List<SocketConnection> _urgent = [];
     private readonly List<SocketConnection> _interest = [];
     private readonly List<SocketConnection> _broken = [];
+    private readonly Queue<(SocketConnection Connection, bool IsOrderly)> _unreleased = new();
     private List<SocketConnection> _again = [];
     private List<SocketConnection> _againNow = [];
     private List<SocketConnection> _late = [];
     private List<SocketConnection> _lateNow = [];
     private long _turn;
     private int _rest;
+    private int _released;
     private long _numbers;
     private long _sweepAt = Instant.Never;
     private long _loggedAt;
@@ -140,7 +145,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     }
 
     /// <summary>Gets whether work is pending, so that the next wait must not sleep.</summary>
-    internal bool Busy => _again.Count > 0 || _late.Count > 0 || _broken.Count > 0 || !_posted.IsEmpty;
+    internal bool Busy => _again.Count > 0 || _late.Count > 0 || _broken.Count > 0 || _unreleased.Count > 0 || !_posted.IsEmpty;
 
     /// <summary>Gets the time at which a turn is needed even without input.</summary>
     internal long NextWake
@@ -199,6 +204,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
                 connection.ApplyInterest();
         }
         _interest.Clear();
+        ReleasePostponed(ReleasesPerTurn - _released);
         Tap?.Flushed();
     }
 
@@ -209,7 +215,31 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         return state.Connection is not null;
     }
 
-    internal void AbortAll() => ForEach(static connection => connection.Abort());
+    internal void AbortAll()
+    {
+        ForEach(static connection => connection.Abort());
+        ReleasePostponed(_unreleased.Count);
+    }
+
+    internal bool MayRelease => _released < ReleasesPerTurn;
+
+    /// <summary>Leaves the socket of a closed connection to a later turn, if this one has closed enough.</summary>
+    internal bool TryPostponeRelease(SocketConnection connection, bool isOrderly)
+    {
+        if (MayRelease)
+        {
+            _released++;
+            return false;
+        }
+        _unreleased.Enqueue((connection, isOrderly));
+        return true;
+    }
+
+    private void ReleasePostponed(int count)
+    {
+        for (_released = 0; count > 0 && _unreleased.TryDequeue(out var next); count--)
+            next.Connection.Release(next.IsOrderly);
+    }
 
     internal void MarkDirty(SocketConnection connection)
     {

@@ -46,7 +46,7 @@ public class EntryReadTests
     [Fact]
     public void Entries_trimmed_from_the_cache_can_be_fetched_and_their_memory_is_reused()
     {
-        using var member = new TestMember(StorageLevel.Disk, simulated: true, recentBytes: 8 * 1024 * 1024);
+        using var member = new TestMember(StorageLevel.Disk, simulated: true, segmentBytes: 1024 * 1024, recentBytes: 8 * 1024 * 1024);
         member.Open();
         void Append(int from, int to)
         {

@@ -58,6 +58,28 @@ public class SpaceReclamationTests
     }
 
     [Fact]
+    public void Small_logs_are_moved_in_several_batches()
+    {
+        var member = new TestMember(StorageLevel.Disk, simulated: true, segmentBytes: 1024 * 1024, recentBytes: 16 * 1024 * 1024);
+        member.Open();
+        member.Settle();
+        for (int p = 1; p <= 60; p++)
+            member.AppendTo(p, 1, 1, new Entry(EntryKind.Command, Payload.Of(new byte[7_000])));
+        member.Settle();
+        long mostBatches = 0;
+
+        for (int i = 1; i <= 300; i++)
+        {
+            long before = member.Store.Journal.BatchesWritten;
+            member.Append(i, 1, new string('b', 7_000));
+            member.Settle();
+            mostBatches = Math.Max(mostBatches, member.Store.Journal.BatchesWritten - before);
+        }
+
+        Assert.InRange(mostBatches, 60 / 5, 60); // 1/32 of a segment is reached with five logs
+    }
+
+    [Fact]
     public void The_reserve_fits_the_current_state_and_not_only_the_last_snapshot()
     {
         var member = StartWithEntries();

@@ -141,6 +141,60 @@ public sealed partial class ManyConnectionsTests
         }
     }
 
+    [LinuxFact]
+    public void Connections_that_are_aborted_together_release_their_sockets_over_several_turns() => EndTogether(static c => c.Abort(), "");
+
+    [LinuxFact]
+    public void Connections_that_are_closed_together_send_their_last_bytes_over_several_turns() =>
+        EndTogether(
+            static connection =>
+            {
+                connection.Output.Bytes("bye"u8);
+                connection.Close();
+            },
+            "bye"
+        );
+
+    private static void EndTogether(Action<Connection> end, string lastBytes)
+    {
+        using var host = new TestHost("epoll");
+        host.Loop.Start();
+        List<Connection> accepted = [];
+        string address = host.Listen(connection =>
+        {
+            accepted.Add(connection);
+            return DelegateOwner.Echo();
+        });
+        var clients = new List<Descriptor>();
+        try
+        {
+            Dial(address, 3 * SocketNetwork.ReleasesPerTurn, clients);
+            using var last = TestHost.Connect(address);
+            Wait.Until(() => host.Invoke(() => host.Network.Count) > clients.Count, "the server accepts all connections");
+
+            List<int> open = [accepted.Count];
+            host.Invoke(() =>
+            {
+                host.Pollable.OnPoll = _ =>
+                {
+                    open.Add(host.Network.Count);
+                    return Instant.Never;
+                };
+                accepted.ForEach(end);
+                return 0;
+            });
+
+            Assert.Equal(lastBytes, System.Text.Encoding.ASCII.GetString(TestHost.ReadAll(last, lastBytes.Length)));
+            Assert.Equal(0, last.Receive(new byte[1]));
+            Wait.Until(() => host.Invoke(() => open[^1]) == 0, "all sockets are closed");
+            Assert.InRange(host.Invoke(() => open.Zip(open.Skip(1), static (a, b) => a - b).Max()), 1, 2 * SocketNetwork.ReleasesPerTurn);
+        }
+        finally
+        {
+            clients.ForEach(static client => client.Dispose());
+        }
+    }
+
     private static unsafe void Dial(string address, int count, List<Descriptor> clients)
     {
         var to = System.Net.IPEndPoint.Parse(address).Serialize();
