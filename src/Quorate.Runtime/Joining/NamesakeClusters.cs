@@ -6,6 +6,7 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
     /// <summary>How long a starting member waits for DNS, and then for the first cards.</summary>
     private const long DiscoveryMicros = 6_000_000;
 
+    private readonly HashSet<ulong> _clustersWithCards = [];
     private CardFinding _finding = new(null, false, member.Now.Micros, IsAsking: true);
     private long _asksUntil = member.Now.Micros + DiscoveryMicros;
     private long _servedAt = CardEvidence.LongAgo;
@@ -31,14 +32,16 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
 
     public bool IsOfRival(InstanceCard card) => card.Sighting is { HasLog: true } other && other.Cluster != member.ClusterId;
 
-    /// <inheritdoc cref="RivalClaim.HasCard"/>
-    public bool HasCardOf(ulong cluster) =>
-        View.Answers.Any(card => card.Member is { IsOfEarlierRelease: false } theirs && theirs.Cluster == cluster);
+    /// <summary>Counts a past card too: handshakes are remembered for a while after a cluster was cut off or retired.</summary>
+    public bool HasCardOf(ulong cluster) => _clustersWithCards.Contains(cluster);
 
     public void Poll(long now)
     {
         ObserveOwnCluster(now);
         DismissDrill();
+        foreach (var card in View.Answers)
+            if (card.Member is { IsOfEarlierRelease: false } theirs)
+                _clustersWithCards.Add(theirs.Cluster);
         var logged = (_finding.Reported?.Cluster, _finding.Rival is not null);
         _finding = RivalRules.FindRival(Collect(), Finding, now);
         Clusters.SetRival(_finding.Rival);

@@ -64,7 +64,9 @@ internal static class RivalRules
             && (FindStoppingCard(seen, isActive) ?? FindStoppingNotice(seen, !isActive && !found.IsAsking)) is { } rival
         )
             found = found with { Rival = rival, StopsPeers = isActive, YieldedAt = now };
-        var answering = Array.Find(seen.Cards, static card => card is { IsMember: true, Sighting.HasLog: true });
+        var answering = seen
+            .Cards.Where(static card => card is { IsMember: true, Sighting.HasLog: true })
+            .MinBy(static card => card.Sighting.Cluster); // a fixed choice, so that two rivals do not alternate in the log
         return found with { Reported = found.Rival ?? answering?.Sighting ?? seen.Successor };
     }
 

@@ -122,6 +122,17 @@ public class NamesakeRulesTests
         }
     }
 
+    [Fact]
+    public void Of_two_rivals_the_same_one_is_reported_whichever_card_is_newer()
+    {
+        var pair = Current.First(static p => p is { IsClockBehind: false, Earlier.Serves: true });
+        RivalCard[] cards = [pair.Later.Card, pair.Later.Card with { Sighting = pair.Later.Sighting with { Cluster = 9 } }];
+        ulong Report(RivalCard[] ordered) =>
+            RivalRules.FindRival(new(pair.Earlier.Sighting, ordered, 0), new(null, false, 0, false), 0).Reported!.Cluster;
+
+        Assert.Equal((2UL, 2UL), (Report(cards), Report([cards[1], cards[0]])));
+    }
+
     private static IEnumerable<NamesakePair> Current =>
         NamesakePair.All.Where(static p => !p.Earlier.IsOfEarlierRelease && !p.Later.IsOfEarlierRelease);
 

@@ -103,6 +103,32 @@ public class NamesakeTests
         Assert.DoesNotContain(fleet.LogLines, static line => line.Contains("member lists"));
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_recovered_cluster_keeps_serving_when_the_old_majority_is_retired_or_cut_off(bool isRetired)
+    {
+        var fleet = new Fleet(isDisposable: false) { AllowsSecondCluster = true };
+        var all = fleet.AddReady(3);
+        var (survivor, lost) = (all[0], all[1..]);
+        fleet.Run(Second);
+        Array.ForEach(lost, static member => member.Kill());
+        fleet.Recover(survivor);
+        fleet.Until(() => survivor.Serves, "the recovered cluster serves");
+        Array.ForEach(lost, static member => member.Start());
+        fleet.Run(6 * Second);
+
+        if (isRetired)
+            fleet.Retire(lost[0].Member.ClusterId, survivor.Instance!.Clusters.Sighting!);
+        else
+            fleet.Filter(all, all, resets: true);
+
+        fleet.Keep(() => survivor.Serves, "HealthyClusterServes", 6 * Second);
+    }
+
+    [Theory, InlineData("raft", 0, 4), InlineData("zab", 4, 2)]
+    [FullData("raft", 6, 1_000), FullData("zab", 1_006, 100), FullData("multi-paxos", 1_106, 100)]
+    public void Single_actions_break_no_promise_about_rivals_or_stops(string protocol, int first, int count) =>
+        SeededRun.AssertAllPass((ulong)first, (ulong)count, new SimOptions { World = WorldKind.Fleet, Protocol = protocol });
+
     [Fact]
     public void A_replaced_cluster_does_not_serve_beside_the_notice_of_its_stopped_successor()
     {
