@@ -28,8 +28,8 @@ public class VariedSimulationTests(ITestOutputHelper output)
 
     /// <summary>Guards against faults that are too mild. The search starts at a seed that is known to reach the path.</summary>
     [Theory]
-    [InlineData("raft", "damaged entry leaves the mark", 3)]
-    [InlineData("multi-paxos", "a hole is closed", 47)]
+    [InlineData("raft", nameof(CoreEvent.EntryDiscarded), 3)]
+    [InlineData("multi-paxos", nameof(CoreEvent.HoleClosed), 47)]
     public void The_faults_reach_a_rare_recovery_path(string protocol, string note, ulong recordedSeed)
     {
         bool isReached = false;

@@ -74,11 +74,18 @@ internal struct OutboxAction
     public long Proposal; // Answer
     public AnswerKind Answer;
     public Payload Result; // Answer: Value's bytes. Ask: the request
-    public string? Text; // Answer: reason. Note: the fact
+    public string? Text; // Answer: reason. Note: the fact, or the detail of an event
     public long A;
     public long B;
     public long C; // Note; Answer: A is the read position
     public Severity Level; // Note
+    public CoreEvent? Event; // Note
+
+    /// <summary>Gets what a trace shows of a note, before its numbers.</summary>
+    public readonly string Fact =>
+        Event is null ? Text!
+        : Text is null ? $"{Event}"
+        : $"{Event} ({Text})";
 }
 
 /// <summary>
@@ -270,18 +277,18 @@ internal sealed class Outbox
         v.Result = query;
     }
 
-    /// <summary>
-    /// Records an event for logs, metrics and traces. It may be dropped without affecting behavior. Level 0 is for traces, and levels from
-    /// 2 on are for operators (<see cref="IEventLog"/>).
-    /// </summary>
-    public void Log(string fact, long a = 0, long b = 0, long c = 0, Severity level = Severity.Debug)
+    /// <summary>Records a fact for traces and the debug log. It may be dropped without affecting behavior.</summary>
+    public void Log(string fact, long a = 0, long b = 0, long c = 0)
     {
         ref var v = ref Add(OutboxActionKind.Note);
-        v.Text = fact;
-        v.A = a;
-        v.B = b;
-        v.C = c;
-        v.Level = level;
+        (v.Text, v.A, v.B, v.C, v.Level) = (fact, a, b, c, Severity.Debug);
+    }
+
+    /// <summary>Records an event for operators in the same way.</summary>
+    public void Report(Severity level, CoreEvent reported, long a = 0, long b = 0, long c = 0, string? detail = null)
+    {
+        ref var v = ref Add(OutboxActionKind.Note);
+        (v.Event, v.Text, v.A, v.B, v.C, v.Level) = (reported, detail, a, b, c, level);
     }
 
     private Ticket NextTicket() => LastTicket = new Ticket(LastTicket.Value + 1);

@@ -149,13 +149,9 @@ internal sealed partial class CasPaxosCore
             return;
         S.InactiveReason = aside;
         if (aside is null)
-            _out.Log(
-                S.Votes ? "takes part and votes: epoch" : "joins, and catches up before it votes: epoch",
-                S.Epoch.Number,
-                level: Severity.Info
-            );
+            _out.Report(Severity.Info, S.Votes ? CoreEvent.BecameVoter : CoreEvent.BecameLearner, S.Epoch.Number);
         else
-            _out.Log("stands aside, promises nothing and proposes nothing: " + aside, level: Severity.Warning);
+            _out.Report(Severity.Warning, CoreEvent.NotParticipating, detail: aside);
     }
 
     /// <summary>

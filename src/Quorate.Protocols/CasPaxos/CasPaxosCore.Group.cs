@@ -87,14 +87,7 @@ internal sealed partial class CasPaxosCore
         if (S.Voters - gone <= S.Voters / 2 && !S.LossLogged)
         {
             S.LossLogged = true;
-            _out.Log(
-                "group lost: too many voters came back without their records, and the rest is no majority (so many of so many): "
-                    + "copy the data directories of the others before you do anything else. Where an old disk can be found, put it back; "
-                    + "else stop every member, start them all with empty directories, and write the registers again",
-                gone,
-                S.Voters,
-                level: Severity.Error
-            );
+            _out.Report(Severity.Error, CoreEvent.GroupLost, gone, S.Voters);
         }
         return step;
     }
@@ -192,7 +185,7 @@ internal sealed partial class CasPaxosCore
         if (change.Proposal != 0)
             _out.Answer(change.Proposal, answer, reason: answer == AnswerKind.Done ? null : reason);
         else if (answer != AnswerKind.Done)
-            _out.Log("a change of the group did not come about, and is tried again", level: Severity.Info);
+            _out.Report(Severity.Info, CoreEvent.ChangeRetried);
         S.CollectAgainAt = Math.Min(S.CollectAgainAt, S.LastNow + _options.RoundTimeoutMicros);
         if (answer != AnswerKind.Done)
             BackOffGroupCheck();

@@ -63,7 +63,7 @@ internal sealed partial class MultiPaxosCore
             if (d.Index < first || d.Index > last)
                 continue;
             Rules.Reached(Rule.LostValueHealed);
-            _out.Log("damaged entry brought back: index, round", d.Index, (long)(d.Term >> 8), level: Severity.Info);
+            _out.Report(Severity.Info, CoreEvent.EntryRepaired, d.Index, (long)(d.Term >> 8));
             S.Damaged.RemoveAt(i);
         }
     }
@@ -91,14 +91,9 @@ internal sealed partial class MultiPaxosCore
     {
         foreach (var d in S.Damaged)
             if (d.Index >= index)
-                _out.Log(
-                    "damaged entry leaves the mark, an operator accepts its loss: index, round",
-                    d.Index,
-                    (long)(d.Term >> 8),
-                    level: Severity.Warning
-                );
+                _out.Report(Severity.Warning, CoreEvent.EntryLossAccepted, d.Index, (long)(d.Term >> 8));
         if (S.Log.Last > S.HighestDamagedIndex)
-            _out.Log("whole entries above go with it: from, to", S.HighestDamagedIndex + 1, S.Log.Last, level: Severity.Warning);
+            _out.Report(Severity.Warning, CoreEvent.LaterEntriesDiscarded, S.HighestDamagedIndex + 1, S.Log.Last);
         ForgetFrom(index);
         S.Spans.RemoveAll(w => w.First >= index);
         S.AckedUpTo = 0;

@@ -201,7 +201,7 @@ internal sealed partial class MultiPaxosCore
     private void FillWithNoops(long first, long last)
     {
         Rules.Reached(Rule.HoleClosed);
-        _out.Log("a hole is closed: from, to", first, last, level: Severity.Info);
+        _out.Report(Severity.Info, CoreEvent.HoleClosed, first, last);
         for (long i = first; i <= last; i++)
             _batch.Add(new Entry(EntryKind.Noop, Payload.Empty));
         PersistBatch(first, S.Promised.Term);

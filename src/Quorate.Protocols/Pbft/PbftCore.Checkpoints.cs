@@ -124,7 +124,7 @@ internal sealed partial class PbftCore
         S.StateLost = true;
         S.Reached.Clear();
         S.RecoveredCheckpoints.Clear();
-        _out.Log("the state here is not usable: " + reason, slot, level: Severity.Error);
+        _out.Report(Severity.Error, CoreEvent.StateUnusable, slot, detail: reason);
     }
 
     // ---- N12, N13: the window moves when the certificate is durable (D7)

@@ -52,7 +52,7 @@ internal sealed partial class PbftCore
     private void Deactivate(string reason)
     {
         S.InactiveReason = reason;
-        _out.Log("stands aside: " + reason, level: Severity.Error);
+        _out.Report(Severity.Error, CoreEvent.NotParticipating, detail: reason);
     }
 
     /// <summary>Decodes the records and restores the window and the electorates from the last stable record.</summary>

@@ -101,7 +101,7 @@ internal sealed partial class PbftCore
         if (!whole)
         {
             Rules.Reached(Rule.PbftPartRefused);
-            _out.Log("a part of a snapshot is not what was certified: slot, part", m.Slot, m.Part, level: Severity.Warning);
+            _out.Report(Severity.Warning, CoreEvent.SnapshotPartRejected, m.Slot, m.Part);
             t.Until[m.Part] = 0; // request it from the next peer
         }
         else

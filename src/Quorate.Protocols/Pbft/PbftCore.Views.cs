@@ -23,7 +23,7 @@ internal sealed partial class PbftCore
     private void ReportByzantine(Signer who, string at, long slot)
     {
         S.ViolationCounts[who.Id.Value] = S.ViolationCounts.GetValueOrDefault(who.Id.Value) + 1;
-        _out.Log("a member lies: " + at + ": who, view, slot", who.Id.Value, (long)S.View.Number, slot, level: Severity.Warning);
+        _out.Report(Severity.Warning, CoreEvent.ProtocolViolated, who.Id.Value, (long)S.View.Number, slot, detail: at);
     }
 
     private void Complain()

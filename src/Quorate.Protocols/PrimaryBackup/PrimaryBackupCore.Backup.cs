@@ -98,7 +98,7 @@ internal sealed partial class PrimaryBackupCore
     private void LoseState(Append m)
     {
         long agreed = S.Log.LastAtMost(Math.Min(m.PrevIndex, S.Commit), m.PrevTerm);
-        _out.Log("delivered entries are lost: from, to", agreed + 1, S.Commit, (long)S.Term, level: Severity.Warning);
+        _out.Report(Severity.Warning, CoreEvent.DeliveredEntriesLost, agreed + 1, S.Commit, (long)S.Term);
         S.Lost += S.Commit - agreed;
         S.NeedsState = true;
         Rules.Reached(Rule.BackupStateLost);

@@ -42,7 +42,7 @@ internal sealed partial class PrimaryBackupCore
                 p.CaughtUpAt = S.CountedNow;
             if (!p.GatesCommits || !Lags(p))
                 continue;
-            _out.Log("asks for the removal of, match, last", p.Id.Value, p.Match, S.Log.Last, level: Severity.Info);
+            _out.Report(Severity.Info, CoreEvent.BackupLagging, p.Id.Value, p.Match, S.Log.Last);
             Rules.Reached(Rule.BackupRemovalAsked);
             Rules.Reached(Rule.BackupDiskLags, HasRecentContact(p));
             Change(ViewRequestKind.Remove, p);

@@ -24,13 +24,7 @@ internal sealed partial class PrimaryBackupCore
         Mutants.Run(Mutant.PromotionCutsToDelivered, () => TruncateFrom(S.Commit + 1), when: S.Log.Last > S.Commit);
         Rules.Reached(Rule.BackupTookOver);
         Rules.Reached(Rule.BackupWaitedForLease, S.GrantUntil > S.LastNow);
-        _out.Log(
-            "takes over in term, behind, waits",
-            (long)S.Term,
-            S.Log.Last,
-            Math.Max(0, S.GrantUntil - S.LastNow),
-            level: Severity.Info
-        );
+        _out.Report(Severity.Info, CoreEvent.TookOver, (long)S.Term, S.Log.Last, Math.Max(0, S.GrantUntil - S.LastNow));
         OpenTerm();
     }
 

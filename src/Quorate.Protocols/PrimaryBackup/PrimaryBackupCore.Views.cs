@@ -103,10 +103,10 @@ internal sealed partial class PrimaryBackupCore
             return;
         }
         if (S.IsPrimary)
-            StepDown("another row");
+            StepDown(CoreEvent.ViewChanged);
         S.Role = row.IsInSync(S.Self) ? ReplicaRole.Backup : ReplicaRole.Learner;
         if (row.Primary == S.Self)
-            _out.Log("named primary without a state: somebody else must take over", level: Severity.Error);
+            _out.Report(Severity.Error, CoreEvent.PrimaryWithoutState);
     }
 
     /// <summary>Completes registration. Damaged entries are truncated now, because the view already accounts for their loss.</summary>
@@ -129,7 +129,7 @@ internal sealed partial class PrimaryBackupCore
     {
         Rules.Reached(Rule.BackupStoodAside, S.Role != ReplicaRole.Unregistered);
         if (S.IsPrimary)
-            StepDown("no seat any more");
+            StepDown(CoreEvent.ReplicaRemoved);
         S.Role = ReplicaRole.Unregistered;
         S.ReportDeadline = Math.Min(S.ReportDeadline, S.CountedNow + _options.RetryMicros / 4);
     }
@@ -151,10 +151,10 @@ internal sealed partial class PrimaryBackupCore
         );
 
     /// <summary>Steps down and refuses pending reads, but not appended entries, which the successor may commit (§3.6).</summary>
-    private void StepDown(string reason)
+    private void StepDown(CoreEvent reason)
     {
         Rules.Reached(Rule.BackupSteppedDown);
-        _out.Log("steps down: " + reason, (long)S.Term, S.Log.Last, S.Commit, level: Severity.Info);
+        _out.Report(Severity.Info, reason, (long)S.Term, S.Log.Last, S.Commit);
         S.Role = ReplicaRole.Learner;
         S.Peers = [];
         S.HeartbeatDeadline = Instant.Never;

@@ -112,12 +112,7 @@ internal sealed partial class RaftCore
         {
             Rules.Reached(Rule.DeniedEntryLeftTheMark);
             lowest = S.Damaged[i].Index;
-            _out.Log(
-                "damaged entry leaves the mark, the voters never had it: index, term",
-                lowest,
-                (long)S.Damaged[i].Term,
-                level: Severity.Warning
-            );
+            _out.Report(Severity.Warning, CoreEvent.EntryDiscarded, lowest, (long)S.Damaged[i].Term);
         }
         if (lowest > 0)
             DiscardFrom(lowest);
@@ -152,7 +147,7 @@ internal sealed partial class RaftCore
         {
             S.LossAnswers.Clear();
             Rules.Reached(Rule.MarkEndedWithoutALeader);
-            _out.Log("nothing is damaged any more: the log ends at, term", S.Log.Last, (long)S.Log.LastTerm, level: Severity.Info);
+            _out.Report(Severity.Info, CoreEvent.DamageResolved, S.Log.Last, (long)S.Log.LastTerm);
         }
         else
             SendLossQueries();
@@ -172,14 +167,9 @@ internal sealed partial class RaftCore
         long lowest = m.Indexes.Min();
         foreach (var d in S.Damaged)
             if (d.Index >= lowest)
-                _out.Log(
-                    "damaged entry leaves the mark, an operator accepts its loss: index, term",
-                    d.Index,
-                    (long)d.Term,
-                    level: Severity.Warning
-                );
+                _out.Report(Severity.Warning, CoreEvent.EntryLossAccepted, d.Index, (long)d.Term);
         if (S.Log.Last > S.HighestDamagedIndex)
-            _out.Log("whole entries above go with it: from, to", S.HighestDamagedIndex + 1, S.Log.Last, level: Severity.Warning);
+            _out.Report(Severity.Warning, CoreEvent.LaterEntriesDiscarded, S.HighestDamagedIndex + 1, S.Log.Last);
         Rules.Reached(Rule.LossAcceptedByOperator);
         S.AcceptedLoss = m.Proposal;
         DiscardFrom(lowest);

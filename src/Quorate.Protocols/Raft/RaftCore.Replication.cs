@@ -318,7 +318,7 @@ internal sealed partial class RaftCore
             if (d.Index > verified && IsBehind(term, verified, d.Term, d.Index))
                 continue;
             Rules.Reached(Rule.BroughtPastItsMark);
-            _out.Log("damaged entry brought back: index, term", d.Index, (long)d.Term, level: Severity.Info);
+            _out.Report(Severity.Info, CoreEvent.EntryRepaired, d.Index, (long)d.Term);
             S.Damaged.RemoveAt(i);
         }
     }

@@ -15,12 +15,7 @@ internal sealed partial class TotemCore
         }
         long lowest = m.Indexes.Min();
         Rules.Reached(Rule.TotemLossAccepted);
-        _out.Log(
-            "an operator accepts the loss of everything from, to",
-            lowest,
-            Math.Max(S.Log.Last, S.Mark[^1].Index),
-            level: Severity.Warning
-        );
+        _out.Report(Severity.Warning, CoreEvent.TailLossAccepted, lowest, Math.Max(S.Log.Last, S.Mark[^1].Index));
         S.Mark.RemoveAll(d => d.Index >= lowest);
         S.AcceptedLoss = m.Proposal;
         S.AcceptedTicket = _out.LastTicket;

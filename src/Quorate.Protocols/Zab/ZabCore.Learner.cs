@@ -249,7 +249,7 @@ internal sealed partial class ZabCore
             if (d.Index > verified && reached.IsBehind(new LogEnd(d.Term, d.Index)))
                 continue;
             Rules.Reached(Rule.ZabBroughtPastItsMark);
-            _out.Log("damaged entry brought back: index, epoch", d.Index, (long)d.Term, level: Severity.Info);
+            _out.Report(Severity.Info, CoreEvent.EntryRepaired, d.Index, (long)d.Term);
             S.Damaged.RemoveAt(i);
         }
     }

@@ -83,12 +83,7 @@ internal sealed partial class ZabCore
         {
             lowest = S.Damaged[i].Index;
             Rules.Reached(Rule.ZabDeniedEntryLeftTheMark);
-            _out.Log(
-                "damaged entry leaves the mark, the voters never had it: index, epoch",
-                lowest,
-                (long)S.Damaged[i].Term,
-                level: Severity.Warning
-            );
+            _out.Report(Severity.Warning, CoreEvent.EntryDiscarded, lowest, (long)S.Damaged[i].Term);
         }
         if (lowest > 0)
             DiscardFrom(lowest);
@@ -111,7 +106,7 @@ internal sealed partial class ZabCore
             return;
         S.LossAnswers.Clear();
         S.LossDeadline = Instant.Never;
-        _out.Log("nothing is damaged any more: the log ends at, epoch", S.Log.Last, (long)S.Log.LastTerm, level: Severity.Info);
+        _out.Report(Severity.Info, CoreEvent.DamageResolved, S.Log.Last, (long)S.Log.LastTerm);
         if (S.Phase == ZabPhase.Looking)
             StartLooking("it may stand again");
     }
@@ -130,14 +125,9 @@ internal sealed partial class ZabCore
         long lowest = m.Indexes.Min();
         foreach (var d in S.Damaged)
             if (d.Index >= lowest)
-                _out.Log(
-                    "damaged entry leaves the mark, an operator accepts its loss: index, epoch",
-                    d.Index,
-                    (long)d.Term,
-                    level: Severity.Warning
-                );
+                _out.Report(Severity.Warning, CoreEvent.EntryLossAccepted, d.Index, (long)d.Term);
         if (S.Log.Last > S.HighestDamagedIndex)
-            _out.Log("whole entries above go with it: from, to", S.HighestDamagedIndex + 1, S.Log.Last, level: Severity.Warning);
+            _out.Report(Severity.Warning, CoreEvent.LaterEntriesDiscarded, S.HighestDamagedIndex + 1, S.Log.Last);
         S.AcceptedLoss = m.Proposal;
         DiscardFrom(lowest);
         S.AcceptedTicket = _out.LastTicket;

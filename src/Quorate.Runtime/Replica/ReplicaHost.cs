@@ -438,7 +438,7 @@ internal class ReplicaHost
                     Asks?.Invoke(action.Result);
                     break;
                 case OutboxActionKind.Note:
-                    var (kind, line) = CoreLogMessages.Of(action.Level, action.Text!, action.A, action.B, action.C);
+                    var (kind, line) = CoreLogMessages.Of(action);
                     _eventLog.Log(kind, action.Level, line);
                     break;
             }

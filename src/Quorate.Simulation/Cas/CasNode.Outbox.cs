@@ -37,7 +37,7 @@ internal sealed partial class CasNode
                     break;
                 default:
                     if (_world.Trace.Verbose)
-                        _world.Log(this, $"note {action.Text} {action.A} {action.B} {action.C}");
+                        _world.Log(this, $"note {action.Fact} {action.A} {action.B} {action.C}");
                     break;
             }
         }

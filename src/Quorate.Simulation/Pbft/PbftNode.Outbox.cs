@@ -36,7 +36,7 @@ internal sealed partial class PbftNode
                     break;
                 default:
                     if (_world.Trace.Verbose || Timeline is not null)
-                        Note(action.Level, $"{action.Text} {action.A} {action.B} {action.C}");
+                        Note(action.Level, $"{action.Fact} {action.A} {action.B} {action.C}");
                     break;
             }
         }

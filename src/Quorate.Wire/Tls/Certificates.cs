@@ -10,20 +10,23 @@ internal sealed class Certificates
 {
     private readonly TlsFiles _files;
     private readonly Action<Severity, string> _log;
+    private readonly bool _logsOnlyAuthority;
     private readonly Lock _reading = new();
     private string _read;
     private string _seen;
     private string _reported = "";
     private volatile TlsIdentity _current;
 
-    /// <summary>Loads the files, or throws <see cref="TlsException"/>. Log levels are 1 (information) and 2 (warning).</summary>
-    public Certificates(TlsFiles files, Action<Severity, string> log)
+    /// <summary>Loads the files, or throws <see cref="TlsException"/>.</summary>
+    /// <param name="logsOnlyAuthority">Whether another instance logs everything about the same certificate.</param>
+    public Certificates(TlsFiles files, Action<Severity, string> log, bool logsOnlyAuthority = false)
     {
+        _logsOnlyAuthority = logsOnlyAuthority;
         _files = files;
         _log = log;
         _read = _seen = Stamps();
         _current = TlsIdentity.Read(files);
-        if (Expired(_current) is { } expiry)
+        if (!logsOnlyAuthority && Expired(_current) is { } expiry)
             log(Severity.Warning, $"{files.Certificate}: {expiry}, so members and clients will reject it");
     }
 
@@ -69,6 +72,8 @@ internal sealed class Certificates
                 throw new TlsException($"{_files.Certificate}: {expiry}");
             _current = next;
             _read = stamps;
+            if (_logsOnlyAuthority)
+                return;
             _log(
                 Severity.Info,
                 "the certificates were reloaded"
@@ -84,7 +89,7 @@ internal sealed class Certificates
         }
         catch (TlsException error)
         {
-            if (_reported != stamps)
+            if (_reported != stamps && (error.IsAboutAuthority || !_logsOnlyAuthority))
                 _log(Severity.Warning, $"a new certificate cannot be used, so the previous one stays in use: {error.Message}");
             _reported = stamps;
         }

@@ -26,6 +26,9 @@ internal sealed class TlsException(string message, Exception? inner = null) : Ex
     /// <summary>Gets <see cref="CloseKind.Closed"/> if the peer sent nothing, or <see cref="CloseKind.Reset"/> after a reset.</summary>
     public CloseKind Kind { get; init; } = CloseKind.Tls;
 
+    /// <summary>Gets whether the file of the trusted authorities cannot be used.</summary>
+    public bool IsAboutAuthority { get; init; }
+
     /// <inheritdoc cref="CloseReason.IsUntrusted"/>
     public bool IsUntrusted { get; init; }
 

@@ -176,7 +176,18 @@ internal sealed class TlsIdentity
 
     private X509Certificate2Collection ReadAuthorities(TlsFiles files)
     {
-        byte[] bytes = Bytes(files.Authority);
+        try
+        {
+            return ParseAuthorities(files, Bytes(files.Authority));
+        }
+        catch (TlsException error)
+        {
+            throw new TlsException(error.Message, error.InnerException) { IsAboutAuthority = true };
+        }
+    }
+
+    private X509Certificate2Collection ParseAuthorities(TlsFiles files, byte[] bytes)
+    {
         var found = new X509Certificate2Collection();
         try
         {

@@ -20,15 +20,12 @@ internal sealed class MemberTls
         _secretForPeers = SecretIdentity.ForPeers(options);
         _secretForClients = SecretIdentity.ForClients(options);
         if (options.TlsFiles is { } forClients)
-            _certificates = Load(forClients, Log);
+            _certificates = Load(forClients, logsOnlyAuthority: false);
         if (options.PeerTlsFiles is not { } files)
             return;
         // If both ports use the same certificate, only problems with the members' CA are reported again.
-        _peerCertificates = files == options.TlsFiles ? _certificates! : Load(files, (level, text) =>
-                {
-                    if (files.Certificate != options.TlsCertificate || text.Contains(files.Authority, StringComparison.Ordinal))
-                        Log(level, text);
-                });
+        _peerCertificates =
+            files == options.TlsFiles ? _certificates! : Load(files, logsOnlyAuthority: files.Certificate == options.TlsCertificate);
         var identity = _peerCertificates.Current;
         if (!identity.IsForServersAndClients && PeerMode != ClientCertificatePolicy.None && !identity.IsPinned(identity.Certificate))
         {
@@ -173,12 +170,12 @@ internal sealed class MemberTls
 
     private ClientCertificatePolicy PeerMode => PortSettings.PeerCertificateMode(_options.Compatibility);
 
-    private static Certificates Load(TlsFiles files, Action<Severity, string> log)
+    private Certificates Load(TlsFiles files, bool logsOnlyAuthority)
     {
-        var certificates = new Certificates(files, log);
+        var certificates = new Certificates(files, Log, logsOnlyAuthority);
         foreach (var ignored in certificates.Current.IgnoredAuthorities)
         {
-            log(
+            Log(
                 Severity.Warning,
                 $"{files.Authority}: {ignored.Subject} is not trusted, because it only completes the chain of a key in this file. "
                     + "To trust it, use a trust store without keys"

@@ -431,9 +431,9 @@ internal abstract class ScriptedLogCluster<TNode> : ILogEnvironment
 
     public void Noted(LogNode node, in OutboxAction note)
     {
-        if (note.Text!.StartsWith("recovered", StringComparison.Ordinal))
+        if (note.Fact.StartsWith("recovered", StringComparison.Ordinal))
             return;
-        Write($"{node.Id} notes {note.Text} {note.A}{(note.B != 0 || note.C != 0 ? $" {note.B}" : "")}{(note.C != 0 ? $" {note.C}" : "")}");
+        Write($"{node.Id} notes {note.Fact} {note.A}{(note.B != 0 || note.C != 0 ? $" {note.B}" : "")}{(note.C != 0 ? $" {note.C}" : "")}");
     }
 
     public virtual ConfigurationAt SnapshotConfiguration(in SnapshotIdentity snapshot) => _snapshots[snapshot];

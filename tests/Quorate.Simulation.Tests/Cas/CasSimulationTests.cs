@@ -51,7 +51,7 @@ public class CasSimulationTests
                             erased++;
                         else if (line.Contains(": Unknown", StringComparison.Ordinal))
                             unknown++;
-                        else if (line.Contains("stands aside", StringComparison.Ordinal))
+                        else if (line.Contains(nameof(CoreEvent.NotParticipating), StringComparison.Ordinal))
                             aside++;
                         else if (line.Contains("catches up before it votes", StringComparison.Ordinal))
                             joined++;

@@ -53,7 +53,7 @@ public class CoreSimulationTests
                             marked++;
                         else if (line.Contains("asks the voters about its mark", StringComparison.Ordinal))
                             asked++;
-                        else if (line.Contains("damaged entry brought back", StringComparison.Ordinal))
+                        else if (line.Contains(nameof(CoreEvent.EntryRepaired), StringComparison.Ordinal))
                             repaired++;
                     },
                 }

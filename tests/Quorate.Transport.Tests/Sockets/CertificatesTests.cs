@@ -41,6 +41,24 @@ public sealed class CertificatesTests : IDisposable
     }
 
     [Fact]
+    public void A_second_user_of_a_certificate_logs_only_about_its_authority()
+    {
+        string file = _authority.Issue("first", file: "own.pem");
+        string trusted = _authority.Issue("trusted", file: "trusted.pem");
+        var certificates = new Certificates(new TlsFiles(file, Authority: trusted), (_, text) => _lines.Add(text), logsOnlyAuthority: true);
+
+        File.WriteAllText(file, "-----BEGIN CERTIFICATE-----\n");
+        CheckTwice(certificates);
+        _authority.Issue("second", file: "own.pem");
+        CheckTwice(certificates);
+        Assert.Empty(_lines);
+
+        File.Delete(trusted);
+        CheckTwice(certificates);
+        Assert.Contains(trusted, Assert.Single(_lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
     [Trait("Platform", "Linux")]
     public void An_unusable_file_is_explained_in_one_line()
     {
