@@ -1,6 +1,7 @@
 using System.Buffers;
 using Microsoft.Extensions.Caching.Distributed;
 using Quorate.Client;
+using Quorate.Wire.Platform;
 
 namespace Quorate.AspNetCore;
 
@@ -86,7 +87,7 @@ internal sealed class QuorateCache(BlockingMap map, long? sizeLimit, TimeSpan ti
             return null;
         if (expiry.SlidingMillis > 0 && (map.TestTime is not null || _renewals.IsDue(key, expiry.GraceMillis)))
         {
-            long askedAt = ClientClock.Micros();
+            long askedAt = BootClock.Micros();
             await map.ExpireAfterAsync(key, version, left, cancellationToken).ConfigureAwait(false);
             _renewals.Add(key, askedAt);
         }
@@ -102,7 +103,7 @@ internal sealed class QuorateCache(BlockingMap map, long? sizeLimit, TimeSpan ti
     {
         ArgumentNullException.ThrowIfNull(options);
         var expiry = CacheExpiration.Of(options, Now, out long left);
-        long askedAt = ClientClock.Micros();
+        long askedAt = BootClock.Micros();
         for (bool isStored = false; !isStored; )
         {
             var call = map.Begin(key, out int keyLength);

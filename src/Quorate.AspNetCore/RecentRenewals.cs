@@ -1,4 +1,4 @@
-using Quorate.Client;
+using Quorate.Wire.Platform;
 
 namespace Quorate.AspNetCore;
 
@@ -12,7 +12,7 @@ internal sealed class RecentRenewals
     public bool IsDue(string key, long graceMillis)
     {
         lock (_gate)
-            return !_at.TryGetValue(key, out long at) || ClientClock.Micros() - at >= graceMillis * 1000;
+            return !_at.TryGetValue(key, out long at) || BootClock.Micros() - at >= graceMillis * 1000;
     }
 
     /// <param name="askedAt">The client's time before the request. The members' timer starts no earlier.</param>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Quorate.Client.Core;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 

@@ -10,12 +10,13 @@ namespace Quorate.Jobs;
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer and no wait handle.")]
 internal sealed class ThreadPoolWatch(JobProblems problems)
 {
-    private const int IntervalMillis = 1_000;
-    private const int MinStallMillis = 4_000;
-    private const int MaxStallMillis = 600_000;
+    private const int MinStallSeconds = 3;
+    private const int MaxStallSeconds = 600;
 
+    private readonly PoolBacklog _backlog = new();
     private volatile CancellationTokenSource _stalled = new();
-    private int _limit = MinStallMillis;
+    private int _limit = MinStallSeconds;
+    private int _reportedAt;
 
     /// <summary>Gets a token that the next stall cancels, on the thread of this watch.</summary>
     public CancellationToken Stalled => _stalled.Token;
@@ -26,13 +27,13 @@ internal sealed class ThreadPoolWatch(JobProblems problems)
     private void Watch(CancellationToken stopping)
     {
         problems.Recovered(this);
-        while (!stopping.WaitHandle.WaitOne(IntervalMillis))
+        while (!stopping.WaitHandle.WaitOne(TimeSpan.FromSeconds(1)))
         {
             try
             {
-                Probe(stopping);
+                Check();
             }
-            catch (Exception failure) when (failure is OutOfMemoryException or TaskSchedulerException)
+            catch (OutOfMemoryException)
             {
                 continue; // failing this task would need memory too
             }
@@ -40,16 +41,16 @@ internal sealed class ThreadPoolWatch(JobProblems problems)
     }
 
     /// <summary>The limit doubles during a stall, so that jobs still run if the pools of all instances are merely slow.</summary>
-    private void Probe(CancellationToken stopping)
+    private void Check()
     {
-        long queuedAt = Environment.TickCount64;
-        var probe = Task.Run(static () => { }, CancellationToken.None);
-        for (; !probe.Wait(_limit, stopping); _limit = Math.Min(2 * _limit, MaxStallMillis))
-        {
-            Interlocked.Exchange(ref _stalled, new()).Cancel();
-            problems.Logger.LogWarning("The thread pool is blocked, so this instance leaves its jobs to the others.");
-        }
-        if (Environment.TickCount64 - queuedAt < IntervalMillis)
-            _limit = MinStallMillis;
+        _backlog.Check();
+        if (_backlog.IsPrompt)
+            _limit = MinStallSeconds;
+        _reportedAt = Math.Min(_reportedAt, _backlog.Seconds);
+        if (_backlog.Seconds - _reportedAt < _limit)
+            return;
+        (_reportedAt, _limit) = (_backlog.Seconds, Math.Min(2 * _limit, MaxStallSeconds));
+        Interlocked.Exchange(ref _stalled, new()).Cancel();
+        problems.Logger.LogWarning("The thread pool is blocked, so this instance leaves its jobs to the others.");
     }
 }

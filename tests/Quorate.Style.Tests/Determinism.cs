@@ -139,6 +139,7 @@ public sealed class Determinism
         "Quorate.Transport/Sockets/",
         "Quorate.Transport/Threads/",
         "Quorate.Transport/Tls/",
+        "Quorate.Wire/Platform/",
         "Quorate.Runtime/Recorder/Capture/",
         "Quorate.Runtime/Signatures/Cryptography/",
     ];

@@ -12,7 +12,7 @@ public static class ProjectDependencies
         ["Quorate.Wire"] = ["Quorate.Kernel"],
         ["Quorate.Protocols"] = ["Quorate.Kernel"],
         ["Quorate.Primitives"] = ["Quorate.Wire"],
-        ["Quorate.Storage"] = ["Quorate.Kernel"],
+        ["Quorate.Storage"] = ["Quorate.Wire"],
         ["Quorate.Transport"] = ["Quorate.Wire"],
         ["Quorate.Runtime"] = ["Quorate.Kernel", "Quorate.Protocols", "Quorate.Primitives", "Quorate.Storage", "Quorate.Transport"],
         ["Quorate.ZooKeeper"] = ["Quorate.Runtime"],

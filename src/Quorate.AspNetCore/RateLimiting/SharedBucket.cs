@@ -1,6 +1,7 @@
 using System.Threading.RateLimiting;
 using Quorate.Client;
 using Quorate.Wire;
+using Quorate.Wire.Platform;
 
 namespace Quorate.AspNetCore;
 
@@ -21,19 +22,19 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
     private long _clockOrigin = DateTimeOffset.UtcNow.UtcTicks - MonotonicTicks;
 
     /// <summary>Gets the tokens as of the last answer of the cluster, with those that were added since.</summary>
-    public long Tokens => TokensAt(ClientClock.Micros());
+    public long Tokens => TokensAt(BootClock.Micros());
 
     /// <summary>Gets the time since the cluster last answered.</summary>
-    public TimeSpan Age => TimeSpan.FromMicroseconds(ClientClock.Micros() - Volatile.Read(ref _knownAt));
+    public TimeSpan Age => TimeSpan.FromMicroseconds(BootClock.Micros() - Volatile.Read(ref _knownAt));
 
-    private static long MonotonicTicks => ClientClock.Micros() * TimeSpan.TicksPerMicrosecond;
+    private static long MonotonicTicks => BootClock.Micros() * TimeSpan.TicksPerMicrosecond;
 
     /// <summary>Gets the bucket's time. It starts at the wall clock, runs monotonically, and catches up with other instances.</summary>
     private long Now => Volatile.Read(ref _clockOrigin) + MonotonicTicks;
 
     private TimeSpan TimeToLive => TimeToAdd(_bucket.Limit);
 
-    /// <summary>Gets the tokens as of the last answer, with those that are added until a time of the <see cref="ClientClock"/>.</summary>
+    /// <summary>Gets the tokens as of the last answer, with those that are added until a time of the <see cref="BootClock"/>.</summary>
     public long TokensAt(long micros) =>
         _bucket.Fill(StateOf(_known), Volatile.Read(ref _clockOrigin) + (micros * TimeSpan.TicksPerMicrosecond)).Tokens;
 
@@ -46,7 +47,7 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
     /// <summary>Takes tokens atomically, and returns their number.</summary>
     public async Task<long> TakeAsync(TokenRequest request)
     {
-        bool hasOperation = ClientClock.Micros() >= Volatile.Read(ref _fallsBackUntil);
+        bool hasOperation = BootClock.Micros() >= Volatile.Read(ref _fallsBackUntil);
         if (request.Needed != 0 && hasOperation && map is ConnectedMap<string, byte[]> connected)
         {
             try
@@ -56,7 +57,7 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
             catch (InvalidOperationException refused) when (refused is not ObjectDisposedException)
             {
                 // A member runs an older release. Any other reason also refuses the conditional write, which reports it.
-                Volatile.Write(ref _fallsBackUntil, ClientClock.Micros() + FallbackMicros);
+                Volatile.Write(ref _fallsBackUntil, BootClock.Micros() + FallbackMicros);
             }
         }
         return await CompareAndSetAsync(request).ConfigureAwait(false);
@@ -89,14 +90,14 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
     /// <summary>Takes tokens as release 0.2.0 does. A distant instance can lose every race, and then times out.</summary>
     private async Task<long> CompareAndSetAsync(TokenRequest request)
     {
-        long until = ClientClock.Micros() + (long)BlockingMap.DefaultTimeout.TotalMicroseconds;
+        long until = BootClock.Micros() + (long)BlockingMap.DefaultTimeout.TotalMicroseconds;
         var entry = _known; // the write fails if this is outdated
         for (bool isFresh = false; ; isFresh = true)
         {
             var (taken, after) = _bucket.Take(StateOf(entry), Now, request);
             if (taken == 0 ? isFresh : await TryWriteAsync(entry, after.ToBytes()).ConfigureAwait(false))
                 return taken;
-            if (isFresh && ClientClock.Micros() > until)
+            if (isFresh && BootClock.Micros() > until)
                 throw new QuorateUnavailableException(
                     $"The rate limiter \"{name}\" timed out, because too many instances are taking tokens at once. "
                         + "Try again, and upgrade all members."
@@ -128,6 +129,6 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
         if (StateOf(entry) is { FilledTicks: var filled } && filled > Now)
             Volatile.Write(ref _clockOrigin, filled - MonotonicTicks);
         _known = entry;
-        Volatile.Write(ref _knownAt, ClientClock.Micros());
+        Volatile.Write(ref _knownAt, BootClock.Micros());
     }
 }

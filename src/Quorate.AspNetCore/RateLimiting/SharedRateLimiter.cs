@@ -1,5 +1,6 @@
 using System.Threading.RateLimiting;
 using Quorate.Client;
+using Quorate.Wire.Platform;
 
 namespace Quorate.AspNetCore;
 
@@ -18,7 +19,7 @@ internal sealed class SharedRateLimiter : RateLimiter
     /// <summary>The waiting requests, in the order in which they are served.</summary>
     private readonly LinkedList<Waiter> _queue = [];
 
-    private readonly long _createdAt = ClientClock.Micros();
+    private readonly long _createdAt = BootClock.Micros();
     private long _queued;
     private long _granted;
     private long _rejected;
@@ -40,7 +41,7 @@ internal sealed class SharedRateLimiter : RateLimiter
         get
         {
             var full = -_bucket.TimeUntil(_options.TokenLimit);
-            var age = TimeSpan.FromMicroseconds(ClientClock.Micros() - _createdAt);
+            var age = TimeSpan.FromMicroseconds(BootClock.Micros() - _createdAt);
             bool isUsed = Volatile.Read(ref _queued) + Volatile.Read(ref _running) + _supply.Held > 0;
             return isUsed || full < TimeSpan.Zero ? null
                 : full < age ? full

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Threading.RateLimiting;
 using Quorate.Client;
 using Quorate.Wire;
+using Quorate.Wire.Platform;
 
 namespace Quorate.AspNetCore;
 
@@ -100,7 +101,7 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
             }
             // An answer is old when it reaches a distant instance, and the bucket gains tokens while the next request is on its way.
             bool isRecent = bucket.Age + TimeSpan.FromMicroseconds(_roundTripMicros) < PrefetchLifetime;
-            return isRecent && _held + bucket.TokensAt(ClientClock.Micros() + _roundTripMicros) < needed ? false : null;
+            return isRecent && _held + bucket.TokensAt(BootClock.Micros() + _roundTripMicros) < needed ? false : null;
         }
     }
 
@@ -108,7 +109,7 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
     {
         long own;
         long ahead;
-        long now = ClientClock.Micros();
+        long now = BootClock.Micros();
         List<LinkedListNode<Wanted>> others = [];
         lock (_gate)
         {
@@ -142,7 +143,7 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
         long inBucket = bucket.TokensAt(askedAt);
         lock (_gate)
         {
-            _roundTripMicros = ClientClock.Micros() - askedAt;
+            _roundTripMicros = BootClock.Micros() - askedAt;
             foreach (var other in others.Where(static other => other.List is not null))
             {
                 int wanted = other.Value.Tokens;

@@ -1,6 +1,6 @@
 using System.ComponentModel;
-using Quorate.Client;
 using Quorate.Commands;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Cli.Locking;
 
@@ -36,7 +36,7 @@ internal sealed class LockGuard(string lockName, GuardPipe holder, GuardedComman
         holder.Start(Wake);
         if (interrupt.Token.IsCancellationRequested)
             return interrupt.ExitCode;
-        if (holder.IsClosed || ClientClock.Micros() >= holder.Deadline)
+        if (holder.IsClosed || BootClock.Micros() >= holder.Deadline)
             return Program.Fail($"the command was not started because the lock {lockName} was lost", LockCommand.Lost);
         try
         {
@@ -89,7 +89,7 @@ internal sealed class LockGuard(string lockName, GuardPipe holder, GuardedComman
     {
         while (!command.HasEnded())
         {
-            long remaining = holder.Deadline - ClientClock.Micros();
+            long remaining = holder.Deadline - BootClock.Micros();
             if (remaining <= 0 || holder.IsClosed)
                 return Abort(remaining <= 0 ? LostMessage(lockName) : "the command was killed because `quorate lock` has ended");
             while (holder.Signals.TryDequeue(out int signal))
@@ -109,10 +109,10 @@ internal sealed class LockGuard(string lockName, GuardPipe holder, GuardedComman
     private int Abort(string reason)
     {
         // A search can miss a process that keeps replacing itself, so only the system's report that no child is left counts.
-        long giveUpAt = ClientClock.Micros() + SearchMicros;
+        long giveUpAt = BootClock.Micros() + SearchMicros;
         IReadOnlyList<int> survivors;
         do survivors = command.Descendants.Kill();
-        while (survivors.Count == 0 && !command.HasEnded() && ClientClock.Micros() < giveUpAt);
+        while (survivors.Count == 0 && !command.HasEnded() && BootClock.Micros() < giveUpAt);
         Report(survivors);
         if (survivors.Count == 0 && !command.HasEnded())
             Program.Fail("some processes of the command keep running, because they cannot be found in /proc");
@@ -133,7 +133,7 @@ internal sealed class LockGuard(string lockName, GuardPipe holder, GuardedComman
     /// <summary>Stops the processes that have outlived the command. The lock stays held as long as one of them runs.</summary>
     private void StopRemaining()
     {
-        long elapsed = ClientClock.Micros() - (_exitedAt ??= ClientClock.Micros());
+        long elapsed = BootClock.Micros() - (_exitedAt ??= BootClock.Micros());
         if (elapsed >= TermAfterMicros && !_hasSentTerm)
         {
             _hasSentTerm = true;

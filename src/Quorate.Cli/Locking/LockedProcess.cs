@@ -2,9 +2,9 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.IO.Pipes;
 using System.Runtime.InteropServices;
-using Quorate.Client;
 using Quorate.Commands;
 using Quorate.Http.Responses;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Cli.Locking;
 
@@ -27,7 +27,7 @@ internal sealed class LockedProcess : IDisposable
     private LockedProcess(ExclusiveGrant grant)
     {
         _grant = grant;
-        _marginMicros = Math.Clamp((HeldUntil - ClientClock.Micros()) / 10, 0, MaxMarginMicros);
+        _marginMicros = Math.Clamp((HeldUntil - BootClock.Micros()) / 10, 0, MaxMarginMicros);
     }
 
     private long HeldUntil => _grant.Fence.Waiter!.EndsAt;
@@ -95,7 +95,7 @@ internal sealed class LockedProcess : IDisposable
         long deadline = Math.Max(until - _marginMicros, GuardPipe.Lost);
         if (deadline != _deadline)
             Send(_deadline = deadline);
-        return until - ClientClock.Micros();
+        return until - BootClock.Micros();
     }
 
     private void Forward(int signal)

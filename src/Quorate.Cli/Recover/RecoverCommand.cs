@@ -6,7 +6,7 @@ using Quorate.Recovery;
 using Quorate.Runtime.Bootstrap;
 using Quorate.Storage;
 using Quorate.Storage.FileSystem;
-using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Cli.Recover;
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -47,10 +48,10 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
     /// <summary>Warns once per minute while the process is near its limit of file descriptors. Called on the client's thread.</summary>
     public void ReportDescriptors()
     {
-        if (!DescriptorReserve.IsReleased || ClientClock.Micros() < _descriptorsDueAt)
+        if (!RuntimeWorkarounds.IsNearDescriptorLimit || BootClock.Micros() < _descriptorsDueAt)
             return;
-        _descriptorsDueAt = ClientClock.Micros() + RepeatMicros;
-        Log(LogEvent.HostResources, Severity.Warning, Shortage.FewDescriptors);
+        _descriptorsDueAt = BootClock.Micros() + RepeatMicros;
+        Log(LogEvent.HostResources, Severity.Warning, ClientShortage.FewDescriptors);
     }
 
     /// <summary>Completes when the events so far are written, or after a second if the logger blocks.</summary>

@@ -1,3 +1,5 @@
+using Quorate.Wire.Platform;
+
 namespace Quorate.Client;
 
 /// <summary>
@@ -95,7 +97,7 @@ internal sealed class GrantWork : ReservedWork, IDisposable
         }
         catch (AggregateException later)
         {
-            ThreadPoolRepair.OnFailure(later); // it must not replace the callback's own exception, which is reported
+            RuntimeWorkarounds.OnPoolFailure(later); // it must not replace the callback's own exception, which is reported
         }
     }
 
@@ -128,6 +130,6 @@ internal sealed class GrantWork : ReservedWork, IDisposable
     {
         lock (s_interrupted)
             s_interrupted.AddLast(Node);
-        MemoryReserve.Release();
+        RuntimeWorkarounds.OnHeapFull();
     }
 }

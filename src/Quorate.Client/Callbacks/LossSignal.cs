@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -44,7 +45,7 @@ internal sealed class LossSignal(ClientLog log) : ReservedWork
     {
         lock (s_armed)
         {
-            long now = ClientClock.Micros();
+            long now = BootClock.Micros();
             s_dueAt = Instant.Never;
             for (var node = s_armed.First; node?.Value is LossSignal signal; )
             {
@@ -57,7 +58,7 @@ internal sealed class LossSignal(ClientLog log) : ReservedWork
         }
     }
 
-    /// <summary>Makes the signal fire at the end of the lease, or at the limit on the <see cref="ClientClock"/> if that is earlier.</summary>
+    /// <summary>Makes the signal fire at the end of the lease, or at the limit on the <see cref="BootClock"/> if that is earlier.</summary>
     public void Arm(Lease lease, long limit)
     {
         lock (s_armed)
@@ -135,7 +136,7 @@ internal sealed class LossSignal(ClientLog log) : ReservedWork
         }
         catch (Exception thrown)
         {
-            ThreadPoolRepair.OnFailure(thrown);
+            RuntimeWorkarounds.OnPoolFailure(thrown);
             log.Log(
                 LogEvent.ClientLost,
                 Severity.Warning,
@@ -149,6 +150,6 @@ internal sealed class LossSignal(ClientLog log) : ReservedWork
     {
         long dueAt = Math.Max(0, Math.Min(_lease!.Until, _limit));
         if (dueAt < s_dueAt)
-            Watchdog.CheckBy(s_dueAt = dueAt);
+            Watchdog.Alarm.CheckBy(s_dueAt = dueAt);
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -46,7 +47,7 @@ internal sealed class MistakeLog(ClientLog log)
 
     public void WarnOfContention(string text)
     {
-        long now = ClientClock.Micros();
+        long now = BootClock.Micros();
         long dueAt = Volatile.Read(ref _contentionDueAt);
         if (now >= dueAt && Interlocked.CompareExchange(ref _contentionDueAt, now + RepeatMicros, dueAt) == dueAt)
             log.Log(LogEvent.ClientContention, Severity.Warning, text);

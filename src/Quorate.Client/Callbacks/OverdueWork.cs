@@ -1,3 +1,5 @@
+using Quorate.Wire.Platform;
+
 namespace Quorate.Client;
 
 /// <summary>Warns about a callback that keeps running after its grant was lost. The client cannot stop it.</summary>
@@ -33,7 +35,7 @@ internal sealed class OverdueWork
     {
         lock (s_lost)
         {
-            _dueAt = ClientClock.Micros() + GraceSeconds * 1_000_000L;
+            _dueAt = BootClock.Micros() + GraceSeconds * 1_000_000L;
             s_lost.AddLast(_node);
         }
     }

@@ -43,8 +43,8 @@ internal sealed class AnsweredCalls(ClientLoop loop)
         }
         catch (OutOfMemoryException failure)
         {
-            ThreadPoolRepair.OnFailure(failure);
-            _retryAt = now + Shortage.RetryMicros; // the pool may have queued the item, so calls tolerate running twice
+            RuntimeWorkarounds.OnPoolFailure(failure);
+            _retryAt = now + ClientShortage.RetryMicros; // the pool may have queued the item, so calls tolerate running twice
         }
     }
 

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Quorate.Wire;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -103,7 +104,7 @@ internal sealed class BlockingMap
         call.Arguments.Int64(limit);
         bool isDone = await _rows.RunAsync(call, DataOperation.SetBounded, "set", cancellationToken).ConfigureAwait(false);
         call.Recycle();
-        return isDone || ClientClock.Micros() - beganAt < _rows.Timeout!.Value.TotalMicroseconds
+        return isDone || BootClock.Micros() - beganAt < _rows.Timeout!.Value.TotalMicroseconds
             ? isDone
             : throw new QuorateUnavailableException($"Cannot write to {_rows}: it is still above its size limit. Retry to evict more.");
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -17,13 +18,14 @@ internal sealed class ClientLoop
 
     private readonly ConcurrentQueue<ILoopClient> _joining = new();
     private readonly List<ILoopClient> _clients = new(MaxClients);
-    private readonly ClientWakeup _wakeup = new();
-    private readonly PolledSockets _sockets = new();
+    private readonly SocketWakeup _wakeup = new();
+    private readonly PolledSockets _sockets;
     private readonly AnsweredCalls _answered;
     private int _slots;
-    private long _wakeAt = Instant.Never;
 
-    private ClientLoop() => _answered = new AnsweredCalls(this);
+    private ClientLoop() => (_answered, _sockets) = (new AnsweredCalls(this), new PolledSockets(_wakeup));
+
+    public static bool IsAnyRunning => s_loops.Count > 0;
 
     /// <summary>Reserves a slot in a loop. The loop runs until the client that takes the slot has joined and ended.</summary>
     public static ClientLoop Reserve()
@@ -37,22 +39,10 @@ internal sealed class ClientLoop
                 loop = new ClientLoop();
                 new Thread(loop.Run) { IsBackground = true, Name = "quorate-client" }.UnsafeStart();
                 s_loops.Add(loop);
-                Watchdog.CheckBy(0);
+                Watchdog.Alarm.CheckBy(0);
             }
             loop._slots++;
             return loop;
-        }
-    }
-
-    /// <summary>Wakes the loops whose wait should have ended, because each signal restarts its timeout. Returns whether any loop runs.</summary>
-    public static bool WakeOverdue(long now)
-    {
-        lock (s_loops)
-        {
-            foreach (var loop in s_loops)
-                if (Volatile.Read(ref loop._wakeAt) <= now)
-                    loop.Wake();
-            return s_loops.Count > 0;
         }
     }
 
@@ -103,8 +93,8 @@ internal sealed class ClientLoop
         Wait();
         while (_joining.TryDequeue(out var client))
             _clients.Add(client);
-        var now = ClientClock.Now();
-        DescriptorReserve.Check(now.Micros);
+        var now = BootClock.Now();
+        RuntimeWorkarounds.OnWakeup(now.Micros);
         foreach (var client in _clients)
             Receive(client, now);
         _answered.Dispatch(now.Micros);
@@ -144,23 +134,20 @@ internal sealed class ClientLoop
     private static void Fail(ILoopClient client, Exception broken)
     {
         if (broken is OutOfMemoryException)
-            MemoryReserve.Release();
-        ThreadPoolRepair.OnFailure(broken);
+            RuntimeWorkarounds.OnHeapFull();
+        RuntimeWorkarounds.OnPoolFailure(broken);
         client.Fail(broken);
     }
 
     /// <summary>Sleeps until input arrives, the wakeup is signaled, or a client's timer is due.</summary>
     private void Wait()
     {
-        _sockets.Begin(_wakeup.Socket);
+        _sockets.Begin();
         long wake = _answered.NextWake;
         foreach (var client in _clients)
             wake = Math.Min(wake, client.PrepareWait(_sockets));
-        Volatile.Write(ref _wakeAt, wake);
-        long wait = Math.Clamp(wake - ClientClock.Micros(), 0, MaxWaitMicros);
-        if (wait > 0)
-            wait += 999; // round up to whole milliseconds, or the loop would spin for the remainder
-        _wakeup.Awake(_sockets.Wait(_wakeup.MaySleep() ? (int)wait : 0));
+        long wait = Math.Clamp(wake - BootClock.Micros(), 0, MaxWaitMicros);
+        _sockets.Wait((int)((wait + 999) / 1_000)); // rounded up, or the loop would spin for the remainder
     }
 }
 
@@ -184,8 +171,9 @@ internal interface ILoopClient
 }
 
 /// <summary>The sockets that one thread waits for. Callers must query their sockets in the order in which they added them.</summary>
-internal sealed class PolledSockets
+internal sealed class PolledSockets(SocketWakeup wakeup)
 {
+    private readonly SocketSelector _selector = new(wakeup, Watchdog.Alarm);
     private readonly List<Socket> _reads = [];
     private readonly List<Socket> _writes = [];
     private readonly List<Socket> _errors = [];
@@ -193,12 +181,11 @@ internal sealed class PolledSockets
     private int _write;
     private int _error;
 
-    public void Begin(Socket wakeup)
+    public void Begin()
     {
         _reads.Clear();
         _writes.Clear();
         _errors.Clear();
-        _reads.Add(wakeup);
     }
 
     public void Add(Socket socket, bool isConnecting, bool hasOutput)
@@ -211,13 +198,14 @@ internal sealed class PolledSockets
             _errors.Add(socket);
     }
 
-    /// <summary>Waits for the sockets. Returns true if the wakeup was signaled.</summary>
-    public bool Wait(int micros)
+    /// <summary>Waits for the sockets and the wakeup. The thread must check its queues afterward.</summary>
+    public void Wait(int timeoutMillis)
     {
-        var wakeup = _reads[0];
-        Socket.Select(_reads, _writes, _errors, micros);
+        _selector.Select(_reads, _writes, _errors, wakeup.MaySleep() ? timeoutMillis : 0);
+        wakeup.Awake();
+        if (_reads.Count > 0 && _reads[^1] == wakeup.Socket)
+            wakeup.Drain();
         _read = _write = _error = 0;
-        return IsNext(_reads, ref _read, wakeup);
     }
 
     public bool CanRead(Socket socket) => IsNext(_reads, ref _read, socket);

@@ -354,7 +354,7 @@ internal sealed class ClientConnection : Connection
             {
                 _closeReason =
                     failed.SocketErrorCode == SocketError.TooManyOpenSockets
-                        ? CloseReason.Other(Shortage.NoDescriptors)
+                        ? CloseReason.Other(ClientShortage.NoDescriptors)
                         : SocketErrors.Of(failed);
                 Drop();
             }

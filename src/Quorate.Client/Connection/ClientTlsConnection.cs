@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using Quorate.Wire.Platform;
 using Quorate.Wire.Tls;
 
 namespace Quorate.Client;
@@ -74,7 +75,7 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
         var handshake = TlsHandshake.ConnectAsync(transport, host, options, CancellationToken.None);
         try
         {
-            for (long end = ClientClock.Micros() + HandshakeMicros; !handshake.IsCompleted && ClientClock.Micros() < end; )
+            for (long end = BootClock.Micros() + HandshakeMicros; !handshake.IsCompleted && BootClock.Micros() < end; )
             {
                 socket.Poll(PollMicros, transport.Awaited);
                 transport.ContinueHandshake();

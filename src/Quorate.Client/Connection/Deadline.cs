@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -25,7 +26,7 @@ internal sealed class Deadline : IDisposable
     private Deadline(TimeSpan timeout)
     {
         ClientThreads.Start();
-        _at = ClientClock.Micros() + (long)timeout.TotalMicroseconds;
+        _at = BootClock.Micros() + (long)timeout.TotalMicroseconds;
         lock (s_gate)
         {
             _order = ++s_order;
@@ -88,7 +89,7 @@ internal sealed class Deadline : IDisposable
             }
             catch (Exception failure) when (Shortage.HasCaused(failure))
             {
-                ThreadPoolRepair.OnFailure(failure); // a call that could not time out ends with its answer
+                RuntimeWorkarounds.OnPoolFailure(failure); // a call that could not time out ends with its answer
             }
         }
     }
@@ -100,7 +101,7 @@ internal sealed class Deadline : IDisposable
         {
             while (true)
             {
-                long now = ClientClock.Micros();
+                long now = BootClock.Micros();
                 var first = s_pending.Min;
                 if (first is not null && first._at <= now && s_pending.Remove(first))
                     return first;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Quorate.Wire.Platform;
 using Quorate.Wire.Tls;
 
 namespace Quorate.Client;
@@ -32,7 +33,9 @@ internal sealed class HostLookup(HostLookup? previous)
         catch (Exception unknown) when (unknown is SocketException or ArgumentException)
         {
             var kind = unknown is SocketException error ? SocketErrors.Of(error).Kind : CloseKind.Unknown;
-            string text = Shortage.LacksDescriptors() ? Shortage.NoDescriptors : $"the host name cannot be resolved: {unknown.Message}";
+            string text = Shortage.LacksDescriptors()
+                ? ClientShortage.NoDescriptors
+                : $"the host name cannot be resolved: {unknown.Message}";
             End(kind == CloseKind.NoHost ? [] : _addresses, new(kind, text));
         }
         finally

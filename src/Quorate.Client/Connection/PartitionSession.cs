@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Quorate.Client.Core;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -29,7 +30,7 @@ internal sealed class PartitionSession
 
     private Lease _lease = new(0);
     private long _session;
-    private long _unservedSince = ClientClock.Micros();
+    private long _unservedSince = BootClock.Micros();
     private Exception? _failure;
     private volatile bool _hasEnded;
     private bool _wasOutputFull;
@@ -68,7 +69,7 @@ internal sealed class PartitionSession
     }
 
     /// <summary>Gets the microseconds for which no member has served this connection, or 0 while one does. Any thread may ask.</summary>
-    public long UnservedMicros => Volatile.Read(ref _unservedSince) is not Instant.Never and var since ? ClientClock.Micros() - since : 0;
+    public long UnservedMicros => Volatile.Read(ref _unservedSince) is not Instant.Never and var since ? BootClock.Micros() - since : 0;
 
     /// <summary>Gets a task that completes when the client was disposed, or the partition is gone.</summary>
     public Task Ended => _ended.Task;
@@ -85,7 +86,7 @@ internal sealed class PartitionSession
     }
 
     /// <summary>Creates the exception for a call that a restart has ended without an effect.</summary>
-    public QuorateUnavailableException Interrupted() => Shortage.Interrupted(_failure!);
+    public QuorateUnavailableException Interrupted() => ClientShortage.Interrupted(_failure!);
 
     /// <summary>Gives up the session from any thread, without allocating. It replaces a cleanup for which there is no memory.</summary>
     public void Abandon()
@@ -137,14 +138,14 @@ internal sealed class PartitionSession
         if (waiter.State == WaiterState.Out)
             left.TrySetResult();
         else
-            _leaving.Enqueue((ClientClock.Micros() + LeaveMicros, left));
+            _leaving.Enqueue((BootClock.Micros() + LeaveMicros, left));
     }
 
     /// <summary>Removes a registered row, and completes <paramref name="gone"/> when the cluster confirms or is unreachable.</summary>
     public void UnregisterAndNotify(Registration registration, TaskCompletionSource gone)
     {
         Core.Registrations.Unregister(registration);
-        _leaving.Enqueue((ClientClock.Micros() + LeaveMicros, gone));
+        _leaving.Enqueue((BootClock.Micros() + LeaveMicros, gone));
     }
 
     public bool HasEnded => _hasEnded;
@@ -184,7 +185,7 @@ internal sealed class PartitionSession
         _failure = broken;
         if (broken is not OutOfMemoryException)
             _unfinished = null; // it would throw again
-        Volatile.Write(ref _unservedSince, Math.Min(_unservedSince, ClientClock.Micros()));
+        Volatile.Write(ref _unservedSince, Math.Min(_unservedSince, BootClock.Micros()));
         Abandon();
     }
 
@@ -193,8 +194,8 @@ internal sealed class PartitionSession
     {
         if (!_hasEnded)
         {
-            _log.Log(LogEvent.ClientLost, Severity.Error, "the client begins a new session because " + Shortage.Describe(_failure!));
-            Core.Reset(now, "the client was interrupted", now.Micros + Shortage.RetryMicros);
+            _log.Log(LogEvent.ClientLost, Severity.Error, "the client begins a new session because " + ClientShortage.Describe(_failure!));
+            Core.Reset(now, "the client was interrupted", now.Micros + ClientShortage.RetryMicros);
             _calls.RestartAll();
         }
         _failure = null;
@@ -214,7 +215,7 @@ internal sealed class PartitionSession
         _calls.Sweep(now.Micros);
         _log.ReportDescriptors();
         if (Core.IsServed)
-            MemoryReserve.Refill(now.Micros);
+            RuntimeWorkarounds.ReserveMemory(now.Micros);
     }
 
     private void Try(Instant now, Action<PartitionSession, Instant> half)

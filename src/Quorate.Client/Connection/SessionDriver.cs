@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using System.Security.Cryptography;
 using Quorate.Client.Core;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -87,7 +88,7 @@ internal sealed class SessionDriver : ILoopClient
     /// <summary>Interrupts every session, because the state of the connections is unknown.</summary>
     public void Fail(Exception broken)
     {
-        _restartAt = ClientClock.Micros() + Shortage.RetryMicros;
+        _restartAt = BootClock.Micros() + ClientShortage.RetryMicros;
         foreach (var session in _sessions)
             session.Fail(broken);
     }
@@ -160,7 +161,7 @@ internal sealed class SessionDriver : ILoopClient
 
     private void Restart(Instant now)
     {
-        _restartAt = now.Micros + Shortage.RetryMicros;
+        _restartAt = now.Micros + ClientShortage.RetryMicros;
         if (ClientThreads.Losses.HasPending)
             return; // ending the old sessions would release grants whose holders have not been notified
         _sockets.Dispose();

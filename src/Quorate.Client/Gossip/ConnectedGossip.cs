@@ -24,7 +24,7 @@ internal sealed class ConnectedGossip(ConnectedClient client, string name) : Quo
             }
             catch (Exception failure) when (isWatching && client.Outlasts(failure))
             {
-                await Shortage.PauseAsync(cancellationToken).ConfigureAwait(false);
+                await ClientShortage.PauseAsync(cancellationToken).ConfigureAwait(false);
             }
             finally
             {

@@ -151,9 +151,9 @@ internal sealed class GossipClientConnection : ILoopClient
         public void Interrupt(Exception failure)
         {
             if (MayRepeat)
-                _answer.TrySetException(Shortage.Interrupted(failure));
+                _answer.TrySetException(ClientShortage.Interrupted(failure));
             else
-                OnOutcomeUnknown("the client was interrupted because " + Shortage.Describe(failure));
+                OnOutcomeUnknown("the client was interrupted because " + ClientShortage.Describe(failure));
         }
 
         public void Expire(TimeSpan timeout)

@@ -1,5 +1,6 @@
 using Quorate.Client.Core;
 using Quorate.Wire;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -101,7 +102,7 @@ internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? r
     }
 
     private long Deadline(CancellationToken cancellationToken) =>
-        cancellationToken.CanBeCanceled ? Instant.Never : ClientClock.Micros() + client.TimeoutMicros;
+        cancellationToken.CanBeCanceled ? Instant.Never : BootClock.Micros() + client.TimeoutMicros;
 
     public override async Task BalanceAsync(CancellationToken cancellationToken = default)
     {
@@ -172,7 +173,7 @@ internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? r
         {
             if (!condition(group))
                 return group;
-            if (ClientClock.Micros() >= until)
+            if (BootClock.Micros() >= until)
                 throw TimedOut(group);
             await Task.Delay(s_pause, cancellationToken).ConfigureAwait(false);
         }

@@ -15,7 +15,7 @@ internal sealed partial class ConnectedElection
     private static readonly KeyRange s_entries = new([1], [2], false);
 
     public override IAsyncEnumerable<Holder?> FollowLeaderAsync(CancellationToken cancellationToken = default) =>
-        Shortage.FollowAsync(client, FollowHolderAsync, cancellationToken);
+        ClientShortage.FollowAsync(client, FollowHolderAsync, cancellationToken);
 
     private async IAsyncEnumerable<Holder?> FollowHolderAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -106,7 +106,7 @@ internal sealed partial class ConnectedElection(PartitionClient client, WaitQueu
     public override async Task RunAsync(Func<Leadership, CancellationToken, Task> lead, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lead);
-        await Shortage.RunAsync(client, () => LeadAsync(lead, cancellationToken), cancellationToken).ConfigureAwait(false);
+        await ClientShortage.RunAsync(client, () => LeadAsync(lead, cancellationToken), cancellationToken).ConfigureAwait(false);
     }
 
     private async Task LeadAsync(Func<Leadership, CancellationToken, Task> lead, CancellationToken cancellationToken)

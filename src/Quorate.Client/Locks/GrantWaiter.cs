@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Quorate.Client.Core;
 using Quorate.Wire;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -64,10 +65,9 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
 
     protected internal override bool HasFenceEnded => View is { IsFenceOver: true };
 
-    public bool IsHeld =>
-        Volatile.Read(ref _end) == 0 && !_lost.HasFired && _lease is { IsAlive: true } && ClientClock.Micros() < HeldUntil;
+    public bool IsHeld => Volatile.Read(ref _end) == 0 && !_lost.HasFired && _lease is { IsAlive: true } && BootClock.Micros() < HeldUntil;
 
-    /// <summary>Gets the time on the <see cref="ClientClock"/> at which the grant ends unless it is extended, or 0 if it has ended.</summary>
+    /// <summary>Gets the time on the <see cref="BootClock"/> at which the grant ends unless it is extended, or 0 if it has ended.</summary>
     public long EndsAt => IsHeld ? Math.Clamp(_lease!.Until, 0, HeldUntil) : 0;
 
     /// <summary>Gets whether it has ended without being released, even if <see cref="Lost"/> has not fired yet.</summary>
@@ -242,7 +242,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// <summary>Posts <see cref="WaiterTracker.Limit"/>.</summary>
     public void Limit(long begun)
     {
-        _lost.Limit(Math.Min(ClientClock.Micros() + MaxHoldMicros, begun + ReassignAfterMicros));
+        _lost.Limit(Math.Min(BootClock.Micros() + MaxHoldMicros, begun + ReassignAfterMicros));
         _at!.TryPost(at => at.Core.Waiters.Limit(this, begun));
     }
 
@@ -373,7 +373,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
         }
         catch (Exception failure) when (Shortage.HasCaused(failure))
         {
-            ThreadPoolRepair.OnFailure(failure); // the members still refuse the fenced calls that could not be ended
+            RuntimeWorkarounds.OnPoolFailure(failure); // the members still refuse the fenced calls that could not be ended
         }
         return true;
     }

@@ -1,3 +1,5 @@
+using Quorate.Wire.Platform;
+
 namespace Quorate.Client;
 
 /// <summary>
@@ -19,7 +21,7 @@ internal sealed class Lease(long until)
             long until = Interlocked.Read(ref _until);
             while (until != Expired)
             {
-                if (ClientClock.Micros() < until)
+                if (BootClock.Micros() < until)
                     return true;
                 long seen = Interlocked.CompareExchange(ref _until, Expired, until);
                 if (seen == until)

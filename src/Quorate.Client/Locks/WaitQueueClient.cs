@@ -1,4 +1,5 @@
 using Quorate.Wire;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -49,7 +50,7 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
         long until =
             timeout == TimeSpan.Zero ? 0
             : timeout == Timeout.InfiniteTimeSpan || timeout.TotalDays > 10_000 ? Instant.Never
-            : ClientClock.Micros() + (long)timeout.TotalMicroseconds;
+            : BootClock.Micros() + (long)timeout.TotalMicroseconds;
         var limit = until == Instant.Never ? null : timeout + client.OperationTimeout;
         return RequestAsync<TGrant>(CreateWaiter(until, isShared, isPatient: limit is not null), limit, cancellationToken);
     }

@@ -36,7 +36,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
     }
 
     public override IAsyncEnumerable<IReadOnlyDictionary<TKey, TValue>> FollowAsync(CancellationToken cancellationToken = default) =>
-        Shortage.FollowAsync(client, FollowEntriesAsync, cancellationToken);
+        ClientShortage.FollowAsync(client, FollowEntriesAsync, cancellationToken);
 
     private async IAsyncEnumerable<IReadOnlyDictionary<TKey, TValue>> FollowEntriesAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken
@@ -53,7 +53,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
     }
 
     public override IAsyncEnumerable<Entry<TKey, TValue>?> FollowAsync(TKey key, CancellationToken cancellationToken = default) =>
-        Shortage.FollowAsync(client, token => FollowEntryAsync(key, token), cancellationToken);
+        ClientShortage.FollowAsync(client, token => FollowEntryAsync(key, token), cancellationToken);
 
     private async IAsyncEnumerable<Entry<TKey, TValue>?> FollowEntryAsync(
         TKey key,

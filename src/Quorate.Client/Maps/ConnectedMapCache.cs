@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Quorate.Client.Core;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -36,7 +37,7 @@ internal sealed class ConnectedMapCache<TKey, TValue> : QuorateMapCache<TKey, TV
         (_map, _keys, _range, _maxStaleness) = (map, keys, range, options.MaxStaleness);
         (_marks, _mapHash) = (map.Rows.Client.StartChangeMarks(), ChangeMarks.HashOf(map.Name));
         Reads = new(options.MaxBytes);
-        _watching = Shortage.RunAsync(map.Rows.Client, () => WatchAsync(_disposed.Token), CancellationToken.None);
+        _watching = ClientShortage.RunAsync(map.Rows.Client, () => WatchAsync(_disposed.Token), CancellationToken.None);
     }
 
     public CachedReads<Entry<TKey, TValue>?> Reads { get; }
@@ -52,7 +53,7 @@ internal sealed class ConnectedMapCache<TKey, TValue> : QuorateMapCache<TKey, TV
         CallbackScope.Current?.OnRead(_map.Rows, bytes);
         int hash = ChangeMarks.HashOf(_mapHash, bytes);
         long mark = _marks.Of(_mapHash, hash);
-        long now = ClientClock.Micros();
+        long now = BootClock.Micros();
         if (Reads.Find(hash) is not { } read || !read.Answers(bytes, mark, now))
         {
             var added = new CachedRead<Entry<TKey, TValue>?>(bytes.ToArray(), mark, now + (long)_maxStaleness.TotalMicroseconds);

@@ -16,7 +16,7 @@ internal sealed partial class ConnectedSet<T>
     ) => RowWatchRun<SetChange<T>>.WatchAsync(rows, KeyRange.All, after, ChangeOf, cancellationToken);
 
     public override IAsyncEnumerable<IReadOnlySet<T>> FollowAsync(CancellationToken cancellationToken = default) =>
-        Shortage.FollowAsync(rows.Client, FollowItemsAsync, cancellationToken);
+        ClientShortage.FollowAsync(rows.Client, FollowItemsAsync, cancellationToken);
 
     private async IAsyncEnumerable<IReadOnlySet<T>> FollowItemsAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -1,4 +1,5 @@
 using Quorate.Wire;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -24,7 +25,7 @@ internal readonly struct MapUpdate<TKey, TValue>(
         var entry = await map.GetAsync(key, cancellationToken).ConfigureAwait(false);
         var value = Compute(entry);
         var call = Begin(value, entry?.Version);
-        long sentAt = ClientClock.Micros();
+        long sentAt = BootClock.Micros();
         return await map.Rows.ChangeAsync(call, "update", cancellationToken).ConfigureAwait(false)
             ? new(key, value, map.EndWrite(call))
             : await UpdateInTurnAsync(false, (call.EndRefused(), sentAt), cancellationToken).ConfigureAwait(false);
@@ -47,7 +48,7 @@ internal readonly struct MapUpdate<TKey, TValue>(
             if (turn.Ticket is null)
                 return await RaceAsync(turn, value, read, cancellationToken).ConfigureAwait(false);
             var call = Begin(value, read);
-            long sentAt = ClientClock.Micros();
+            long sentAt = BootClock.Micros();
             if (await turn.SendAsync(call, cancellationToken).ConfigureAwait(false))
             {
                 turn.OnCommitted(call.Version, _generation);

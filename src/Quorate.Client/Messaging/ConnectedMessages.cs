@@ -90,7 +90,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     {
         ArgumentNullException.ThrowIfNull(handler);
         var partition = client.DefaultGroup.PartitionOf(topic);
-        await Shortage
+        await ClientShortage
             .RunAsync(partition, () => AnswerAllAsync(topic, handler, cancellationToken), cancellationToken)
             .ConfigureAwait(false);
     }

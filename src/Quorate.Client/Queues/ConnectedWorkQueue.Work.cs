@@ -120,7 +120,7 @@ internal sealed partial class ConnectedWorkQueue<T>
     {
         try
         {
-            await Shortage.RunAsync(client, WorkOnAllAsync, stopping.Token).ConfigureAwait(false);
+            await ClientShortage.RunAsync(client, WorkOnAllAsync, stopping.Token).ConfigureAwait(false);
         }
         catch
         {

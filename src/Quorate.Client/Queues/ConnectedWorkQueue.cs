@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using Quorate.Wire;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -154,7 +155,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
 
     /// <summary>Returns null if no item became available in time. An outage fails the call after the session timeout.</summary>
     public Task<HeldItem<T>?> TryTakeItemAsync(TimeSpan wait, CancellationToken cancellationToken) =>
-        TakeItemAsync(wait == TimeSpan.Zero ? 0 : ClientClock.Micros() + (long)wait.TotalMicroseconds, cancellationToken);
+        TakeItemAsync(wait == TimeSpan.Zero ? 0 : BootClock.Micros() + (long)wait.TotalMicroseconds, cancellationToken);
 
     private async Task<HeldItem<T>?> TakeItemAsync(long until, CancellationToken cancellationToken)
     {
@@ -198,7 +199,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     {
         if (waiter.IsLate)
         {
-            long begun = ClientClock.Micros();
+            long begun = BootClock.Micros();
             if (!await SendItemCommandAsync(waiter, QueueOperation.Extend, "extend", cancellationToken).ConfigureAwait(false))
                 return false;
             waiter.Limit(begun);

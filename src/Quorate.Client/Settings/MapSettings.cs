@@ -97,7 +97,7 @@ internal class MapSettings(string map) : IndexedSettings, IConfigurationSource
     public Task FollowAsync(ConnectedClient client, CancellationToken over) =>
         Task.WhenAll(
             History.EnableWhenRequestedAsync(client, over),
-            Shortage.RunAsync(client.DefaultGroup.PartitionOf(client.Name), () => ApplyAllAsync(client, over), CancellationToken.None)
+            ClientShortage.RunAsync(client.DefaultGroup.PartitionOf(client.Name), () => ApplyAllAsync(client, over), CancellationToken.None)
         );
 
     private async Task ApplyAllAsync(ConnectedClient client, CancellationToken over)

@@ -1,3 +1,5 @@
+using Quorate.Wire.Platform;
+
 namespace Quorate.Client;
 
 /// <summary>A slow step of starting or connecting a client, which may be abandoned for lack of memory.</summary>

@@ -1,3 +1,5 @@
+using Quorate.Wire.Platform;
+
 namespace Quorate.Client;
 
 /// <summary>
@@ -25,7 +27,7 @@ internal static class ClientThreads
             return;
         lock (s_starting)
         {
-            MemoryReserve.Refill(ClientClock.Micros());
+            RuntimeWorkarounds.ReserveMemory(BootClock.Micros());
             Losses.Reserve();
             Listeners.Reserve();
             Connects.Reserve();

@@ -1,3 +1,5 @@
+using Quorate.Wire.Platform;
+
 namespace Quorate.Client;
 
 /// <summary>Work for <see cref="ReservedThreads"/>. It is created in advance, so that posting it allocates nothing.</summary>
@@ -47,7 +49,7 @@ internal sealed class ReservedThreads(string name, int reserved)
             _pending.AddLast(work.Node);
             Monitor.Pulse(_pending);
             if (NeedsThread)
-                Watchdog.CheckBy(_addAt);
+                Watchdog.Alarm.CheckBy(_addAt);
         }
     }
 
@@ -60,7 +62,7 @@ internal sealed class ReservedThreads(string name, int reserved)
                 return Instant.Never;
             if (now < _addAt || _busy < _threads)
                 return Math.Max(_addAt, now + BlockedMicros);
-            _addAt = now + Shortage.RetryMicros; // a thread that starts advances this
+            _addAt = now + ClientShortage.RetryMicros; // a thread that starts advances this
         }
         try
         {
@@ -70,7 +72,7 @@ internal sealed class ReservedThreads(string name, int reserved)
         }
         catch (Exception failure) when (Shortage.HasCaused(failure))
         {
-            return now + Shortage.RetryMicros;
+            return now + ClientShortage.RetryMicros;
         }
     }
 
@@ -100,7 +102,7 @@ internal sealed class ReservedThreads(string name, int reserved)
     private void Run()
     {
         while (!TryPrepare())
-            Thread.Sleep(TimeSpan.FromMicroseconds(Shortage.RetryMicros));
+            Thread.Sleep(TimeSpan.FromMicroseconds(ClientShortage.RetryMicros));
         Interlocked.Increment(ref _prepared);
         while (RunNext())
         {
@@ -125,7 +127,7 @@ internal sealed class ReservedThreads(string name, int reserved)
             work = _pending.First!.Value;
             _pending.RemoveFirst();
             _busy++;
-            _addAt = ClientClock.Micros() + BlockedMicros;
+            _addAt = BootClock.Micros() + BlockedMicros;
         }
         work.Run();
         return true;

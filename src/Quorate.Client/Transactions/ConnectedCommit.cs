@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Quorate.Client.Core;
 using Quorate.Wire;
+using Quorate.Wire.Platform;
 using static Quorate.Client.CrossPartitionTransactions;
 
 namespace Quorate.Client;
@@ -123,7 +124,7 @@ internal sealed class ConnectedCommit(
             reply = ReplyOf(failure, request.Operation, mayBeSent: call is not null);
         }
         lock (client.Transactions.Gate)
-            attempt.OnReply(request, reply, ClientClock.Micros());
+            attempt.OnReply(request, reply, BootClock.Micros());
     }
 
     private static CommitReply ReplyOf(Exception failure, TransactionOperation operation, bool mayBeSent)

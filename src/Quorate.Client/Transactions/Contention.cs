@@ -1,4 +1,5 @@
 using Quorate.Client.Core;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
@@ -157,7 +158,7 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
     {
         lock (_turnGate)
         {
-            _commitBegan = at ?? ClientClock.Micros();
+            _commitBegan = at ?? BootClock.Micros();
             _isSlow = _readAt is { } readAt && turns.Time.GetElapsedTime(readAt) >= MaxTrial;
             TryEndTrial();
         }
@@ -224,7 +225,7 @@ internal sealed class Contention(ReservationGate gate, LocalTurns turns)
             .. rows.Where(row => row.Value.WrittenBy is not null && (includesUnread || row.Value.ReadBy is not null))
                 .Select(static row => row.Key),
         ];
-        long commitMicros = ClientClock.Micros() - _commitBegan;
+        long commitMicros = BootClock.Micros() - _commitBegan;
         lock (_turnGate)
         {
             // After one slow callback has closed their queue, updates form a new one instead of all reserving the row.

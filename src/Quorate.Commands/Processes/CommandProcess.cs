@@ -2,6 +2,7 @@ using System.Runtime.ExceptionServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Quorate.Hosting;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Commands;
 
@@ -20,7 +21,7 @@ internal static class CommandProcess
         Signals.Restore(Signals.ChildExited); // otherwise, the runtime might never learn that a child has exited
         StandardStreams.Install();
         Signals.Ignore(Signals.FileTooLarge); // the write fails instead, and the command reports it and cleans up
-        Transport.Sockets.OutOfMemory.EndsProcess = true;
+        OutOfMemory.EndsProcess = true;
         var heap = new ExhaustedHeap();
         ExceptionHandling.SetUnhandledExceptionHandler(failure => ExitIfExpected(failure, heap)); // the AppDomain's event would allocate
         using var signals = new TerminationSignals(ExitUnlessHandled);

@@ -126,8 +126,17 @@ internal sealed class RivalChecker(Fleet fleet, FleetFaults faults, FleetNotices
             && own.Sighting.Members.Configuration.Members.All(AlsoYields)
         )
             own.StoppedBy.Add(rival.Cluster);
-        bool isDrill = _outlived.Contains((member.Directory, rival.Cluster)) && _clusters[rival.Cluster].RanAt < member.MemberSince;
-        fleet.Require(!isDrill, "HealthyClusterServes");
-        _outlived.Remove((member.Directory, rival.Cluster)); // it has met that cluster, and stores it as its rival
+        if (_outlived.Remove((member.Directory, rival.Cluster)))
+            fleet.Require(MayHaveMet(member, rival.Cluster), "HealthyClusterServes");
     }
+
+    private bool MayHaveMet(SimInstance member, ulong cluster) =>
+        _clusters[cluster].RanAt >= member.InstanceSince
+        && (
+            faults.ChangedAt >= member.InstanceSince
+            || fleet.All.Any(other => other.Instance?.Clusters.Sighting?.Cluster != member.Member.ClusterId && CanDial(member, other))
+        );
+
+    private bool CanDial(SimInstance a, SimInstance b) =>
+        fleet.Fabric.IsOpen(a.Network.Number, b.Network.Number) || fleet.Fabric.IsOpen(b.Network.Number, a.Network.Number);
 }

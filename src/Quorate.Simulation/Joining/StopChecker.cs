@@ -93,7 +93,10 @@ internal sealed class StopChecker(Fleet fleet, FleetFaults faults)
                 _admitted.Add(named.Directory)
                 && Array.Find(fleet.Running, i => i.Instance!.Directory.Directory == named.Directory) is { } added
             )
-                fleet.Require(!added.IsStopping || !IsKnown(added, added.StoppingSince, instance), "StoppingNotAdmitted");
+                fleet.Require(
+                    !added.IsStopping || (added.InstanceSince <= added.StoppingSince && !IsKnown(added, added.StoppingSince, instance)),
+                    "StoppingNotAdmitted"
+                );
     }
 
     /// <summary>Unless its departure has timed out, a member ends the cluster only if no other instance needs it or can take it over.</summary>

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Storage.FileSystem;
 
@@ -152,7 +153,7 @@ internal sealed class FileDisk : IDisk, IDisposable
 
     private WorkQueue StartQueue(string name)
     {
-        FileDescriptors.WaitForOne(MayWaitForDescriptor); // the runtime needs one to start a thread
+        Shortage.WaitForDescriptor(MayWaitForDescriptor); // the runtime needs one to start a thread
         return new WorkQueue(name, this, Finished, Crashed);
     }
 
@@ -165,9 +166,9 @@ internal sealed class FileDisk : IDisk, IDisposable
                 return open();
             }
             catch (DiskException failure)
-                when (FileDescriptors.IsShortage(failure.GetBaseException().HResult) && !_isDisposed && MayWaitForDescriptor())
+                when (Shortage.IsDescriptorError(failure.GetBaseException().HResult) && !_isDisposed && MayWaitForDescriptor())
             {
-                Thread.Sleep(FileDescriptors.RetryMillis);
+                Thread.Sleep(Shortage.DescriptorRetryMillis);
             }
         }
     }

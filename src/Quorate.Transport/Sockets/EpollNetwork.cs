@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Transport.Sockets;
 
@@ -78,7 +79,7 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
                 case SocketListener listener:
                     AcceptAll(listener);
                     break;
-                case Sockets.Wakeup wakeup:
+                case Wakeup wakeup:
                     wakeup.Drain();
                     break;
                 default:

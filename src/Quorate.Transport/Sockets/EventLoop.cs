@@ -1,3 +1,5 @@
+using Quorate.Wire.Platform;
+
 namespace Quorate.Transport.Sockets;
 
 /// <summary>Deterministic code that an event loop drives, such as a member.</summary>

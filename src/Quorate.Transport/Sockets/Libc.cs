@@ -38,15 +38,6 @@ internal static unsafe partial class Libc
     public const int SHUT_WR = 1;
     public const int EFD_NONBLOCK = 0x800;
     public const int EFD_CLOEXEC = 0x80000;
-    public const int CLOCK_BOOTTIME = 7;
-    public const int CLOCK_THREAD_CPUTIME_ID = 3;
-
-    [StructLayout(LayoutKind.Sequential)]
-    public struct Timespec
-    {
-        public nint Seconds;
-        public nint Nanos;
-    }
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int epoll_create1(int flags);
@@ -95,9 +86,6 @@ internal static unsafe partial class Libc
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int fcntl(int descriptor, int command, int argument);
-
-    [LibraryImport("libc", SetLastError = true)]
-    public static partial int clock_gettime(int clock, Timespec* into);
 
     /// <summary>Gets libc's message for an error number.</summary>
     public static string Error(int number) => Marshal.GetPInvokeErrorMessage(number);

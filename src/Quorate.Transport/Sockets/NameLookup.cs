@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Quorate.Wire.Platform;
 using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Sockets;

@@ -1,3 +1,5 @@
+using Quorate.Wire.Platform;
+
 namespace Quorate.Transport.Sockets;
 
 /// <summary>Holds the dials of an event loop that wait for the addresses of a host name.</summary>

@@ -1,13 +1,14 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Transport.Sockets;
 
 /// <summary>
 /// The <see cref="INetwork"/> of real sockets, driven by one event loop: each turn waits, reads the ready sockets, and later sends once per
 /// connection. <see cref="EpollNetwork"/> is the Linux implementation and <see cref="ManagedNetwork"/> the portable one. Only
-/// <see cref="Post"/> and <see cref="Sockets.Wakeup.Signal"/> may be called from other threads.
+/// <see cref="Post"/> and <see cref="Wakeup.Signal"/> may be called from other threads.
 /// </summary>
 internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetwork, IDisposable
 {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Transport.Sockets;
 

@@ -1,3 +1,5 @@
+using Quorate.Wire.Platform;
+
 namespace Quorate.Transport.Sockets;
 
 /// <summary>Runs an action on a thread of its own, with pauses of a second, until a task has completed.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorate.Wire.Platform;
 using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Sockets;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using Quorate.Wire.Platform;
 using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Sockets;

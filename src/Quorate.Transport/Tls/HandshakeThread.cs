@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Transport.Sockets;
 

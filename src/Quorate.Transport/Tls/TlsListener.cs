@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Transport.Sockets;
 

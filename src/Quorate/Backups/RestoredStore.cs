@@ -7,8 +7,8 @@ using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Groups;
 using Quorate.Storage;
 using Quorate.Storage.FileSystem;
-using Quorate.Transport.Sockets;
 using Quorate.Wire;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Backups;
 

@@ -5,6 +5,7 @@ using Quorate.Protocols.AtomicCommit;
 using Quorate.Storage;
 using Quorate.Storage.FileSystem;
 using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 using Quorate.Wire.Tls;
 
 namespace Quorate;

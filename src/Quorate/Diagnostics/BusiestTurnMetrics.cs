@@ -1,4 +1,5 @@
 using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Hosting;
 

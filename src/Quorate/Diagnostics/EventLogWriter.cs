@@ -2,7 +2,7 @@ using System.Collections;
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Quorate.Client;
-using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Hosting;
 

@@ -1,5 +1,5 @@
 using Quorate.Client;
-using Quorate.Storage.FileSystem;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Hosting;
 
@@ -8,9 +8,7 @@ internal sealed class HostWatch(IEventLog eventLog)
 {
     private const int StarvedSeconds = 3;
 
-    /// <summary>The number of work items that the pool will have completed when it has worked off the backlog last seen.</summary>
-    private long _backlogEnd;
-    private int _backlogSeconds;
+    private readonly Jobs.PoolBacklog _backlog = new();
     private bool _isStarved;
     private bool _lacksDescriptors;
 
@@ -22,34 +20,30 @@ internal sealed class HostWatch(IEventLog eventLog)
 
     private void CheckDescriptors()
     {
-        DescriptorReserve.Check(ClientClock.Micros());
-        if ((DescriptorReserve.IsReleased || FileDescriptors.AreExhausted()) == _lacksDescriptors)
+        RuntimeWorkarounds.OnWakeup(BootClock.Micros());
+        if ((RuntimeWorkarounds.IsNearDescriptorLimit || Shortage.LacksDescriptors()) == _lacksDescriptors)
             return;
         _lacksDescriptors = !_lacksDescriptors;
         if (_lacksDescriptors)
-            Log(Severity.Warning, "new connections and files may have to wait, because " + Shortage.FewDescriptors);
+            Log(Severity.Warning, "new connections and files may have to wait, because " + ClientShortage.FewDescriptors);
         else
             Log(Severity.Info, "the process has free file descriptors again");
     }
 
-    /// <summary>Only reads counters. A probing work item could make the runtime start a thread, which aborts the process if it fails.</summary>
     private void CheckPool()
     {
-        long completed = ThreadPool.CompletedWorkItemCount;
-        long pending = ThreadPool.PendingWorkItemCount;
-        if (pending == 0 || completed >= _backlogEnd)
+        _backlog.Check();
+        if (_isStarved && _backlog.IsPrompt)
         {
-            if (_isStarved && _backlogSeconds == 0)
-                Log(Severity.Info, "the thread pool is no longer starved");
-            _isStarved &= _backlogSeconds > 0;
-            (_backlogEnd, _backlogSeconds) = (completed + pending, 0);
+            _isStarved = false;
+            Log(Severity.Info, "the thread pool is no longer starved");
         }
-        else if (++_backlogSeconds == StarvedSeconds && !_isStarved)
+        else if (_backlog.Seconds == StarvedSeconds && !_isStarved)
         {
             _isStarved = true;
             Log(
                 Severity.Warning,
-                $"the thread pool of this process is starved: {pending} work items are waiting, some for {StarvedSeconds} s. Replication "
+                $"the thread pool of this process is starved: {ThreadPool.PendingWorkItemCount} work items are waiting, some for {StarvedSeconds} s. Replication "
                     + "continues, but HTTP requests, backups and the application's own calls are delayed. Look for code that blocks its threads"
             );
         }

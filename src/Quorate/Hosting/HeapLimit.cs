@@ -1,5 +1,5 @@
 using Quorate.Runtime.Memory;
-using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Hosting;
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Hosting;
 using Quorate.Client;
 using Quorate.Shell;
-using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Hosting;
 

@@ -1,5 +1,6 @@
 using Quorate.Runtime.Joining;
 using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Hosting;
 

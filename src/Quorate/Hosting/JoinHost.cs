@@ -5,6 +5,7 @@ using Quorate.Runtime.Joining;
 using Quorate.Storage;
 using Quorate.Storage.FileSystem;
 using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Hosting;
 
@@ -69,7 +70,7 @@ internal sealed class JoinHost
         void Discover()
         {
             // Without descriptors, the instance could mistake its own address for another, and would see no notices.
-            if (FileDescriptors.AreExhausted())
+            if (Shortage.LacksDescriptors())
                 return;
             var found = discovery.Run(mayForm: runner.Candidacy is not null && !Settings.ReplacesLostCluster);
             found = found with { Notices = notices.Poll(runner.IsServing ? runner.Instance!.Clusters.Sighting : null) };

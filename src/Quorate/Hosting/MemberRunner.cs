@@ -11,6 +11,7 @@ using Quorate.Shell;
 using Quorate.Storage;
 using Quorate.Storage.FileSystem;
 using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Hosting;
 
@@ -274,7 +275,7 @@ internal sealed class MemberRunner : IAsyncDisposable
 
     private MemberTurn OpenMember()
     {
-        FileDescriptors.WaitForOne(MayWaitForDescriptor);
+        Shortage.WaitForDescriptor(MayWaitForDescriptor);
         Options.Id = Instance?.Id.Value ?? Options.Id;
         var turn = _kind.Open();
         turn.History = History;
@@ -439,7 +440,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     {
         try
         {
-            FileDescriptors.WaitForOne(() => !Stop.IsReleased);
+            Shortage.WaitForDescriptor(() => !Stop.IsReleased);
             Open();
             _eventLoop!.Start();
         }

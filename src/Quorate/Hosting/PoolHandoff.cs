@@ -22,7 +22,7 @@ internal static class PoolHandoff
         }
         catch (OutOfMemoryException failure)
         {
-            Client.ThreadPoolRepair.OnFailure(failure);
+            Client.RuntimeWorkarounds.OnPoolFailure(failure);
         }
     }
 }

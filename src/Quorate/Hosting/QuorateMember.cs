@@ -7,7 +7,7 @@ using Quorate.Runtime;
 using Quorate.Runtime.Health;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Recorder;
-using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Shell;
 

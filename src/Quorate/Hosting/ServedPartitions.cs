@@ -1,6 +1,6 @@
 using Quorate.Runtime;
 using Quorate.Runtime.Sessions;
-using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Hosting;
 

@@ -1,4 +1,4 @@
-using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Hosting;
 

@@ -6,7 +6,7 @@ using Quorate.Runtime.Health;
 using Quorate.Runtime.Joining;
 using Quorate.Storage;
 using Quorate.Storage.FileSystem;
-using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Recovery;
 

@@ -2,6 +2,7 @@ using Quorate.Hosting;
 using Quorate.Runtime;
 using Quorate.Runtime.Joining;
 using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Recovery;
 

@@ -4,7 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Quorate.Runtime.Frontends;
 using Quorate.Storage.FileSystem;
-using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Hosting;
 
@@ -117,7 +117,7 @@ internal sealed class AuditLog : IAudit
     {
         while (_changes.WaitForItem())
         {
-            FileDescriptors.WaitForOne(() => !_changes.HasEnded);
+            Shortage.WaitForDescriptor(() => !_changes.HasEnded);
             int lines = 0;
             _batch.ResetWrittenCount();
             for (; _batch.WrittenCount < BatchBytes && _changes.TryTake(out var next); lines++)

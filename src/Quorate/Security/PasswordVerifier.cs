@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Quorate.Transport.Sockets;
 using Quorate.Typed;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Hosting;
 

@@ -3,6 +3,7 @@ using Quorate.Commands;
 using Quorate.Hosting;
 using Quorate.Recovery;
 using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Cli.Tests.Restore;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Transport.Tests.Sockets;
 

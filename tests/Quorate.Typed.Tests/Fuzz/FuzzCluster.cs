@@ -12,6 +12,7 @@ using Quorate.Transport.Sockets;
 using Quorate.Typed.Backup;
 using Quorate.Typed.Gossip;
 using Quorate.Wire;
+using Quorate.Wire.Platform;
 using Quorate.ZooKeeper;
 
 namespace Quorate.Typed.Tests.Fuzz;

@@ -4,6 +4,7 @@ using Quorate.Lab.Chaos.Members;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.ZooKeeperClients;
 using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Lab.Chaos.Clients;
 

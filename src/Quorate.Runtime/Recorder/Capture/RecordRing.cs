@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using Quorate.Storage.FileSystem;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Runtime.Recorder.Capture;
 
@@ -150,7 +151,7 @@ internal sealed class RecordRing : IDisposable
     private void Run()
     {
         bool hasBegun = false;
-        Transport.Sockets.OutOfMemory.Retry(() =>
+        OutOfMemory.Retry(() =>
         {
             if (hasBegun && !_failed)
                 Fail("the process is out of memory");

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http;
 using Quorate.Hosting;
 using Quorate.Shell;
-using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Http.Overview;
 

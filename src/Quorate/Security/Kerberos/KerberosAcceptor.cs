@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Quorate.Runtime.Recorder.Capture;
 using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 using Quorate.ZooKeeper;
 
 namespace Quorate.Hosting;

@@ -1,3 +1,5 @@
+using Quorate.Wire.Platform;
+
 namespace Quorate.Client;
 
 /// <summary>
@@ -20,7 +22,7 @@ internal static class MemoryReserve
     {
         lock (s_blocks)
         {
-            s_refillAt = ClientClock.Micros() + ReleasedMicros;
+            s_refillAt = BootClock.Micros() + ReleasedMicros;
             if (s_blocks[0] is null)
                 return;
             Array.Clear(s_blocks);

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Quorate.Transport.Sockets;
+namespace Quorate.Wire.Platform;
 
 /// <summary>
 /// Wakes the event loop from other threads, with a system call only if the loop may be asleep. A wakeup could be lost if it came between
@@ -43,49 +43,6 @@ internal abstract class Wakeup : IDisposable
     public abstract void Dispose();
 }
 
-/// <summary>The wakeup on Linux, based on an eventfd.</summary>
-internal sealed unsafe class EventWakeup : Wakeup
-{
-    private readonly Descriptor _descriptor;
-
-    public EventWakeup()
-    {
-        _descriptor = new Descriptor(Libc.eventfd(0, Libc.EFD_NONBLOCK | Libc.EFD_CLOEXEC));
-        if (_descriptor.IsInvalid)
-            throw new NetworkException("cannot create an eventfd");
-    }
-
-    public int Number => _descriptor.Number;
-
-    protected override void SignalDescriptor()
-    {
-        ulong one = 1;
-        bool held = false;
-        try
-        {
-            _descriptor.DangerousAddRef(ref held); // a late signal may race with the end of the event loop
-            Libc.write(_descriptor.Number, (byte*)&one, 8);
-        }
-        catch (ObjectDisposedException)
-        {
-            return; // the event loop has ended
-        }
-        finally
-        {
-            if (held)
-                _descriptor.DangerousRelease();
-        }
-    }
-
-    internal override void Drain()
-    {
-        ulong count;
-        Libc.read(_descriptor.Number, (byte*)&count, 8);
-    }
-
-    public override void Dispose() => _descriptor.Dispose();
-}
-
 /// <summary>The portable wakeup, based on a datagram socket that sends to itself.</summary>
 internal sealed class SocketWakeup : Wakeup
 {
@@ -114,12 +71,8 @@ internal sealed class SocketWakeup : Wakeup
         }
     }
 
-    internal override void Drain()
-    {
-        SocketError error;
-        do Socket.Receive(_drop, 0, _drop.Length, SocketFlags.None, out error);
-        while (error == SocketError.Success);
-    }
+    /// <summary>Reads one datagram. If two signals have raced, the second one ends the next wait at once.</summary>
+    internal override void Drain() => Socket.Receive(_drop, 0, _drop.Length, SocketFlags.None, out _);
 
     public override void Dispose() => Socket.Dispose();
 }

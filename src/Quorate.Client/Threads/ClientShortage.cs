@@ -1,10 +1,10 @@
-using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using Quorate.Wire.Platform;
 
 namespace Quorate.Client;
 
-/// <summary>Recognizes that the process is out of memory, threads or descriptors, and lets long-running work outlast that.</summary>
-internal static class Shortage
+/// <summary>Describes a <see cref="Shortage"/> to the callers of a client, and lets their long-running work outlast it.</summary>
+internal static class ClientShortage
 {
     public const long RetryMicros = 500_000;
     public const string NoDescriptors = "the process has no free file descriptor" + DescriptorRemedy;
@@ -12,28 +12,10 @@ internal static class Shortage
 
     private const string DescriptorRemedy = "; look for a leak, or raise the limit (ulimit -n)";
 
-    /// <summary>Determines whether a shortage has caused an exception. The runtime also reports a thread that cannot start in this way.</summary>
-    public static bool HasCaused(Exception? failure) =>
-        failure is OutOfMemoryException or ThreadStartException || (failure is not null && HasCaused(failure.InnerException));
-
-    /// <summary>Determines whether the process is unable to open a socket at the moment.</summary>
-    public static bool LacksDescriptors()
-    {
-        try
-        {
-            new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp).Dispose();
-            return false;
-        }
-        catch (SocketException failed)
-        {
-            return failed.SocketErrorCode == SocketError.TooManyOpenSockets;
-        }
-    }
-
     /// <summary>Describes an exception of the client itself, to follow the word "because".</summary>
     public static string Describe(Exception failure) =>
-        !HasCaused(failure) ? "of an internal error; please report it: " + failure
-        : LacksDescriptors() ? NoDescriptors
+        !Shortage.HasCaused(failure) ? "of an internal error; please report it: " + failure
+        : Shortage.LacksDescriptors() ? NoDescriptors
         : "the process is out of memory, or cannot start a thread";
 
     /// <summary>Creates the exception for a call that an exception of the client has ended without an effect.</summary>

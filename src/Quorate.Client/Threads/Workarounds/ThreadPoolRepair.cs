@@ -1,3 +1,5 @@
+using Quorate.Wire.Platform;
+
 namespace Quorate.Client;
 
 /// <summary>
@@ -24,7 +26,7 @@ internal static class ThreadPoolRepair
             return;
         s_checkAt = Instant.Never;
         if (!TryRepair())
-            s_checkAt = now + Shortage.RetryMicros;
+            s_checkAt = now + ClientShortage.RetryMicros;
     }
 
     private static bool TryRepair()

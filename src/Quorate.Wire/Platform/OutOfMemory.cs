@@ -1,4 +1,4 @@
-namespace Quorate.Transport.Sockets;
+namespace Quorate.Wire.Platform;
 
 /// <summary>Keeps a member's threads alive while the application has filled the heap (docs/internals/threads.md).</summary>
 internal static class OutOfMemory
