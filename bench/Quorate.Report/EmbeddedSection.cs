@@ -8,7 +8,7 @@ internal sealed class EmbeddedSection(Run run)
         "process start to first write, ms",
         "CPU time until then, ms per process",
         "resident memory, MiB per process",
-        "&emsp;of that, mapped files, which processes share",
+        "&emsp;of that, private, without the mapped files that processes share",
         "disk space, MiB per process",
     ];
 
@@ -67,7 +67,8 @@ internal sealed class EmbeddedSection(Run run)
         using var cluster = new EmbeddedCluster(run, subject.Command);
         var (millis, cpuMillis) = await cluster.FirstWriteAsync();
         await run.DelayAsync(1);
-        return [millis, cpuMillis, cluster.MemoryMiB("VmRSS"), cluster.MemoryMiB("RssFile"), await cluster.DiskMiBAsync()];
+        double resident = cluster.MemoryMiB("VmRSS");
+        return [millis, cpuMillis, resident, resident - cluster.MemoryMiB("RssFile"), await cluster.DiskMiBAsync()];
     }
 
     private async Task CompareWarmAsync(Subject[] subjects)

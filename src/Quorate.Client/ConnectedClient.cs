@@ -21,6 +21,8 @@ internal sealed partial class ConnectedClient : QuorateClient
         Context = new(options, Log);
         if (options.OutlastsShortages)
             Preloading.PrepareClient();
+        if (options.Tls is not null)
+            Preloading.PrepareTls();
         _groups = new(StringComparer.OrdinalIgnoreCase, name => new ConnectedGroup(this, name), static group => group.HasSession);
         _driver = new SessionDriver(options.Tls, options.WrapNetwork);
         Root = Begin(options.ConnectionString.Split(','), partition: 0);

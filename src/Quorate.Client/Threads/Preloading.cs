@@ -5,13 +5,28 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Client;
 
 /// <summary>
-/// Does in advance what the runtime would do at a first use. An assembly that once fails to load for lack of a descriptor, and a type that
-/// once fails to initialize for lack of memory, stay unusable until the process exits.
+/// Does in advance what the runtime would do when reconnecting or reporting a loss. An assembly that once fails to load for lack of a
+/// descriptor, and a type that once fails to initialize for lack of memory, stay unusable until the process exits.
 /// </summary>
 internal static class Preloading
 {
     /// <summary>The assemblies whose references are needed too, by the beginnings of their names.</summary>
-    private static readonly string[] s_followed = ["Quorate", "System.Net.", "System.Security.", "System.Text.Json"];
+    private static readonly string[] s_followed = ["Quorate", "System.Net.Sockets", "System.Net.NameResolution", "System.Text.Json"];
+
+    /// <summary>The assemblies of features that neither reconnecting nor reporting a loss needs.</summary>
+    private static readonly string[] s_optional =
+    [
+        "Cronos",
+        "Microsoft.AspNetCore.",
+        "Snappier",
+        "System.ComponentModel.Annotations",
+        "System.IO.Compression",
+        "System.Linq.AsyncEnumerable",
+        "System.Linq.Expressions",
+        "System.Net.Http",
+        "System.Security.Claims",
+        "System.Text.Encoding.CodePages",
+    ];
 
     private static readonly HashSet<string> s_loaded = [];
     private static int s_hasPreparedClient;
@@ -25,24 +40,30 @@ internal static class Preloading
         BackgroundStep.Start(InitializeTypes);
     }
 
+    /// <summary>Loads what a handshake needs only when it fails, or with another certificate.</summary>
+    public static void PrepareTls()
+    {
+        LoadReferences(typeof(System.Net.Security.SslStream).Assembly, isComplete: true);
+        LoadReferences(typeof(System.Security.Cryptography.X509Certificates.X509Chain).Assembly, isComplete: true);
+    }
+
     /// <summary>Loads the assemblies that an assembly refers to. With Native AOT, there are none.</summary>
-    /// <param name="servesHttp">Whether those of ASP.NET Core are needed too.</param>
+    /// <param name="isComplete">Whether the optional ones are needed too.</param>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "What the trimmer has removed is never needed.")]
-    public static void LoadReferences(Assembly root, bool servesHttp = false)
+    public static void LoadReferences(Assembly root, bool isComplete = false)
     {
         if (!RuntimeFeature.IsDynamicCodeSupported)
             return;
         lock (s_loaded)
         {
-            foreach (var reference in root.GetReferencedAssemblies().Where(name => servesHttp || !IsForHttp(name.Name!)))
-                if (s_loaded.Add(reference.Name!) && TryLoad(reference) is { } loaded && IsFollowed(reference.Name!))
+            foreach (var reference in root.GetReferencedAssemblies().Where(name => isComplete || !IsAmong(s_optional, name)))
+                if (s_loaded.Add(reference.Name!) && TryLoad(reference) is { } loaded && IsAmong(s_followed, reference))
                     LoadReferences(loaded);
         }
     }
 
-    private static bool IsForHttp(string name) => name.StartsWith("Microsoft.AspNetCore.", StringComparison.Ordinal);
-
-    private static bool IsFollowed(string name) => Array.Exists(s_followed, prefix => name.StartsWith(prefix, StringComparison.Ordinal));
+    private static bool IsAmong(string[] prefixes, AssemblyName name) =>
+        Array.Exists(prefixes, prefix => name.Name!.StartsWith(prefix, StringComparison.Ordinal));
 
     /// <summary>Returns null for an assembly that the application was deployed without.</summary>
     private static Assembly? TryLoad(AssemblyName name)

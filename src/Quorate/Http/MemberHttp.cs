@@ -18,7 +18,7 @@ internal static class MemberHttp
     /// <summary>Gets all routes of a member, each behind the access gate.</summary>
     public static IReadOnlyList<HttpRoute> RoutesOf(IServed member)
     {
-        Client.Preloading.LoadReferences(typeof(MemberHttp).Assembly, servesHttp: true);
+        Client.Preloading.LoadReferences(typeof(MemberHttp).Assembly, isComplete: true);
         IReadOnlyList<HttpRoute> routes = member switch
         {
             RegisterGroup g => new RegisterApi(g).Routes,

@@ -52,6 +52,7 @@ internal sealed class MemberTls
             eventLog.Log(LogEvent.Setting, Severity.Warning, warning);
         if (options.TlsFiles is null && options.PeerTlsFiles is null && options.Secret.Length + options.ClusterSecret.Length == 0)
             return null;
+        Client.Preloading.PrepareTls();
         try
         {
             return new MemberTls(options, eventLog);
