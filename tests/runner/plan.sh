@@ -13,7 +13,7 @@ cpu_projects=" Analyzers Growth Kernel Lessons Packages Primitives Protocols Run
 longest_first=(Simulation Packages)
 # The projects that start so many processes that the native command pays off, and how many classes then run at once.
 native_threads=" Browser=4 Cli=6 Contract=8 Integrations=4 Interop=5 "
-# The projects that need a build of an earlier release.
+# The projects that need a build of an earlier release. None of their quick tests does.
 release_projects=" AspNetCore Packages Upgrade "
 # The projects whose tests also run on .NET for Windows, under Wine (tests/wine).
 declare -A wine_projects=([quick]="" [all]=" Smoke " [full]=" Smoke Storage Transport Client ")
@@ -108,7 +108,7 @@ plan_project() {
     [ "$name" != Net8 ] || dll=${dll/net10.0/net8.0}
     [[ $cpu_projects != *" $name "* ]] || lane=cpu
     [[ $tier != all || $native_threads != *" $name="* ]] || needs=native
-    [[ $release_projects != *" $name "* ]] || needs=releases
+    [[ $tier == quick || $release_projects != *" $name "* ]] || needs=releases
     case $tier in
         quick) filter='Tier!=Slow&Tier!=Full&' ;;
         all) filter='Tier!=Full&' ;;

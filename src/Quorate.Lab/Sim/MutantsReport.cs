@@ -20,7 +20,7 @@ internal static class MutantsReport
                 [
                     PlantedBugCatalog.Find(name)
                         ?? throw new CommandException(
-                            $"--mutants: there is no planted bug '{name}'; docs/internals/evidence/mutants.md lists them"
+                            $"--mutants: there is no planted bug '{name}'; src/Quorate.Simulation/Planted/catalogue.txt lists them"
                         ),
                 ];
         return PlantedBuild.IsThis
