@@ -4,14 +4,17 @@ namespace Quorate.Client;
 
 /// <summary>
 /// One run of an application's callback under a grant. A task whose cancellation could not allocate never completes, so a callback that was
-/// canceled on a full heap is abandoned if it has not ended when memory is available again.
+/// canceled on a full heap is abandoned if it has not ended 5 s later, and the client is served again.
 /// </summary>
 internal sealed class GrantWork : ReservedWork, IDisposable
 {
     private const string AbandonedText =
         "The grant was lost, and the callback has not ended. The process had no memory or thread to cancel the callback's tasks.";
 
+    private const long AbandonMicros = 5_000_000;
+
     private static readonly LinkedList<ReservedWork> s_interrupted = new();
+    private static long s_abandonAt = Instant.Never;
 
     private readonly TaskCompletionSource<Task> _ended = new();
     private readonly CancellationTokenSource _source = new();
@@ -39,10 +42,13 @@ internal sealed class GrantWork : ReservedWork, IDisposable
     public CancellationToken Token { get; }
 
     /// <summary>Ends the waits for callbacks whose cancellation has failed.</summary>
-    public static void AbandonInterrupted()
+    public static void AbandonInterrupted(long now)
     {
+        if (now < Volatile.Read(ref s_abandonAt))
+            return;
         lock (s_interrupted)
         {
+            s_abandonAt = Instant.Never;
             while (s_interrupted.First?.Value is { } work)
             {
                 s_interrupted.RemoveFirst();
@@ -129,7 +135,9 @@ internal sealed class GrantWork : ReservedWork, IDisposable
     private void WaitForMemory()
     {
         lock (s_interrupted)
+        {
             s_interrupted.AddLast(Node);
-        RuntimeWorkarounds.OnHeapFull();
+            s_abandonAt = BootClock.Micros() + AbandonMicros;
+        }
     }
 }

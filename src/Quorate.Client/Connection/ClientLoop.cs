@@ -133,8 +133,6 @@ internal sealed class ClientLoop
 
     private static void Fail(ILoopClient client, Exception broken)
     {
-        if (broken is OutOfMemoryException)
-            RuntimeWorkarounds.OnHeapFull();
         RuntimeWorkarounds.OnPoolFailure(broken);
         client.Fail(broken);
     }

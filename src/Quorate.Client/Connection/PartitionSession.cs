@@ -215,7 +215,7 @@ internal sealed class PartitionSession
         _calls.Sweep(now.Micros);
         _log.ReportDescriptors();
         if (Core.IsServed)
-            RuntimeWorkarounds.ReserveMemory(now.Micros);
+            GrantWork.AbandonInterrupted(now.Micros);
     }
 
     private void Try(Instant now, Action<PartitionSession, Instant> half)

@@ -1,5 +1,3 @@
-using Quorate.Wire.Platform;
-
 namespace Quorate.Client;
 
 /// <summary>
@@ -27,7 +25,6 @@ internal static class ClientThreads
             return;
         lock (s_starting)
         {
-            RuntimeWorkarounds.ReserveMemory(BootClock.Micros());
             Losses.Reserve();
             Listeners.Reserve();
             Connects.Reserve();

@@ -18,11 +18,6 @@ internal static class RuntimeWorkarounds
     /// <summary>Reports an exception that queuing work to the thread pool may have thrown.</summary>
     public static void OnPoolFailure(Exception failure) => ThreadPoolRepair.OnFailure(failure);
 
-    public static void OnHeapFull() => MemoryReserve.Release();
-
-    /// <summary>Prepares for a full heap, at the start and again after a shortage.</summary>
-    public static void ReserveMemory(long now) => MemoryReserve.Refill(now);
-
     /// <summary>Call it periodically, on the watchdog's thread.</summary>
     public static void Poll(long now) => ThreadPoolRepair.Poll(now);
 }
