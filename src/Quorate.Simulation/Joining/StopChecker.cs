@@ -11,7 +11,7 @@ internal sealed class StopChecker(Fleet fleet, FleetFaults faults)
     private const long AnnounceMicros = 3_000_000;
 
     private readonly Dictionary<SimInstance, Watched> _members = [];
-    private readonly HashSet<ulong> _admitted = [];
+    private readonly HashSet<(ReplicaId Id, ulong Directory)> _admitted = [];
     private readonly List<Watched> _runs = [];
 
     /// <summary>One run of a member. Its final backup takes a while, and needs a quorum.</summary>
@@ -90,7 +90,7 @@ internal sealed class StopChecker(Fleet fleet, FleetFaults faults)
         member.HasServed |= instance.Serves;
         foreach (var named in instance.Member.Host?.Recorded?.Configuration.Members ?? [])
             if (
-                _admitted.Add(named.Directory)
+                _admitted.Add((named.Id, named.Directory))
                 && Array.Find(fleet.Running, i => i.Instance!.Directory.Directory == named.Directory) is { } added
             )
                 fleet.Require(
