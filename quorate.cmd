@@ -23,7 +23,7 @@ rem Only `learn` loads the build with planted bugs, so no other command waits fo
 if not "%~1"=="learn" goto start
 if exist "%build_folder%\planted" goto start
 >&2 echo quorate: building the planted bugs
-call dotnet build "%~dp0src\Quorate.Lessons.Planted\Quorate.Lessons.Planted.csproj" -c Release -o "%build_folder%\app" -v quiet -nologo 1>&2
+call dotnet build "%~dp0src\Tools\Quorate.Lessons.Planted\Quorate.Lessons.Planted.csproj" -c Release -o "%build_folder%\app" -v quiet -nologo 1>&2
 if not "%errorlevel%"=="0" goto failed
 >"%build_folder%\planted" echo built
 

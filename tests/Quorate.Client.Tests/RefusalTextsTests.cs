@@ -21,7 +21,7 @@ public sealed class RefusalTextsTests
     [Fact]
     public void Every_phrase_occurs_in_the_sources()
     {
-        string sources = ReadSources("Quorate.Primitives/Groups", "Quorate.Runtime/Groups");
+        string sources = ReadSources("Core/Quorate.Primitives/Groups", "Core/Quorate.Runtime/Groups");
         Assert.All(RefusalTexts.Phrases, entry => Assert.True(sources.Contains(entry.Phrase, StringComparison.Ordinal), entry.Phrase));
     }
 
@@ -43,12 +43,12 @@ public sealed class RefusalTextsTests
     public void Every_pattern_matches_a_string_literal_in_the_sources()
     {
         string sources = ReadSources(
-            "Quorate.Primitives",
-            "Quorate.Wire",
-            "Quorate.Protocols/PrimaryBackup",
-            "Quorate.Runtime/Groups",
+            "Core/Quorate.Primitives",
+            "Core/Quorate.Wire",
+            "Core/Quorate.Protocols/PrimaryBackup",
+            "Core/Quorate.Runtime/Groups",
             "Quorate/Custom",
-            "Quorate.Typed/Gossip"
+            "Core/Quorate.Typed/Gossip"
         );
         Assert.All(RefusalTexts.Table, entry =>
             Assert.True(Regex.IsMatch(sources, $"\"{string.Join(".+", entry.Pattern.Split('*').Select(Regex.Escape))}\""), entry.Pattern)

@@ -52,7 +52,7 @@ public sealed class TextTests
         Assert.Empty(Find(scripts, @"(?i)\b(raft|paxos|zab|pbft|totem|swim|ballot|quorum)\b"));
     }
 
-    private static string Sources(string pattern, string folder = "src/Quorate.Lessons") =>
+    private static string Sources(string pattern, string folder = "src/Tools/Quorate.Lessons") =>
         string.Join('\n', Directory.GetFiles(Checkout.PathOf(folder), pattern, SearchOption.AllDirectories).Select(File.ReadAllText));
 
     private static IEnumerable<string> Find(string text, string pattern) =>

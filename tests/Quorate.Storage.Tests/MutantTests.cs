@@ -2,7 +2,7 @@
 namespace Quorate.Storage.Tests;
 
 /// <summary>
-/// Checks that each planted storage bug is caught by the model simulation, by a scenario test, or by both. src/Quorate.Storage/README.md
+/// Checks that each planted storage bug is caught by the model simulation, by a scenario test, or by both. src/Core/Quorate.Storage/README.md
 /// lists the rule that each bug breaks.
 /// </summary>
 [Trait("Category", "Mutants")]

@@ -20,7 +20,7 @@ public static class ClassSizes
             var root = source.Tree.GetRoot();
             foreach (var type in root.DescendantNodes(node => node is not TypeDeclarationSyntax).OfType<TypeDeclarationSyntax>())
             {
-                if (source.IsIn("src/Quorate.Protocols/") && IsProtocolCore(type.Identifier.Text))
+                if (source.IsIn("src/Core/Quorate.Protocols/") && IsProtocolCore(type.Identifier.Text))
                     continue;
                 string name = $"{(type.Parent as BaseNamespaceDeclarationSyntax)?.Name}.{type.Identifier.Text}";
                 sizes[name] = sizes.GetValueOrDefault(name) + type.DescendantNodes().Count(IsStatement);
@@ -54,10 +54,10 @@ public class ClassSizeTests
         ]);
 
     [Theory]
-    [InlineData("src/Quorate.Runtime", "Host", ClassSizes.MaxStatements, false)]
-    [InlineData("src/Quorate.Runtime", "Host", ClassSizes.MaxStatements + 1, true)]
+    [InlineData("src/Core/Quorate.Runtime", "Host", ClassSizes.MaxStatements, false)]
+    [InlineData("src/Core/Quorate.Runtime", "Host", ClassSizes.MaxStatements + 1, true)]
     [InlineData("src/Quorate.Client", "ClientCore", ClassSizes.MaxStatements + 1, true)]
-    [InlineData("src/Quorate.Protocols", "RaftCore", ClassSizes.MaxStatements + 1, false)]
+    [InlineData("src/Core/Quorate.Protocols", "RaftCore", ClassSizes.MaxStatements + 1, false)]
     public void Partial_files_are_added_up(string folder, string name, int statements, bool isLarge)
     {
         Source Part(int size) => new($"{folder}/{name}.{size}.cs", $"partial class {name} {{ {Repeat("int x;\n", size)} }}");

@@ -44,12 +44,12 @@ public class DeterminismTests
     {
         var violations = Determinism.Check([
             new Source(
-                "src/Quorate.Protocols/Raft/Snippet.cs",
+                "src/Core/Quorate.Protocols/Raft/Snippet.cs",
                 "namespace Quorate.Protocols.Raft;\npublic class Snippet\n{\n    " + member + "\n}\n"
             ),
         ]);
         Assert.Contains(violations, b => b.What.Contains(what, StringComparison.Ordinal));
-        Assert.All(violations, b => Assert.StartsWith("src/Quorate.Protocols/Raft/Snippet.cs:4", b.Where));
+        Assert.All(violations, b => Assert.StartsWith("src/Core/Quorate.Protocols/Raft/Snippet.cs:4", b.Where));
     }
 
     [Theory]
@@ -59,13 +59,13 @@ public class DeterminismTests
     [InlineData("class A { int X() => NoSuchThing.Value; }")]
     public void An_indirect_or_unknown_name_hides_nothing(string text)
     {
-        var exempt = new Source("src/Quorate.Storage/FileSystem/B.cs", "class B { public static DateTime Now => DateTime.UtcNow; }");
+        var exempt = new Source("src/Core/Quorate.Storage/FileSystem/B.cs", "class B { public static DateTime Now => DateTime.UtcNow; }");
 
-        Assert.NotEmpty(Determinism.Check([new Source("src/Quorate.Kernel/A.cs", text), exempt]));
+        Assert.NotEmpty(Determinism.Check([new Source("src/Core/Quorate.Kernel/A.cs", text), exempt]));
     }
 
     [Theory]
-    [InlineData("src/Quorate.Storage/FileSystem/Snippet.cs")]
+    [InlineData("src/Core/Quorate.Storage/FileSystem/Snippet.cs")]
     [InlineData("src/Quorate.Client/Locks/Snippet.cs")]
     [InlineData("src/Quorate.Cli/Snippet.cs")]
     public void Exempt_places_are_not_checked(string name) =>
@@ -73,7 +73,7 @@ public class DeterminismTests
 
     [Theory]
     [InlineData("src/Quorate.Client/Core/Snippet.cs")]
-    [InlineData("src/Quorate.Storage/Journal/Snippet.cs")]
+    [InlineData("src/Core/Quorate.Storage/Journal/Snippet.cs")]
     public void Other_places_are_checked(string name) =>
         Assert.NotEmpty(Determinism.Check([new Source(name, "class Snippet { long X() => DateTime.UtcNow.Ticks; }")]));
 
@@ -82,7 +82,7 @@ public class DeterminismTests
         Assert.Empty(
             Determinism.Check([
                 new Source(
-                    "src/Quorate.Kernel/Snippet.cs",
+                    "src/Core/Quorate.Kernel/Snippet.cs",
                     """
                     namespace Quorate.Kernel;
                     class Snippet

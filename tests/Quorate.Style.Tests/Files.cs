@@ -60,6 +60,8 @@ public sealed record Source(string Name, string Text)
 
     public string[] Folders => Name.Split('/')[..^1];
 
+    public string Project => Folders[1] is "Core" or "Tools" ? Folders[2] : Folders[1];
+
     public bool IsIn(string folder) => Name.StartsWith(folder, StringComparison.Ordinal);
 }
 

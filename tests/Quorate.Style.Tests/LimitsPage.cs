@@ -11,7 +11,7 @@ public static partial class LimitsPage
     private const string Introduction = """
         # Limits
 
-        This page is generated from `src/Quorate.Kernel/Limits.cs`. Where a [setting](settings.md) exists, the value is its default.
+        This page is generated from `src/Core/Quorate.Kernel/Limits.cs`. Where a [setting](settings.md) exists, the value is its default.
 
         | limit | value | meaning |
         |---|---:|---|
@@ -44,7 +44,7 @@ public static partial class LimitsPage
 
 public class LimitsPageTests
 {
-    private static string Source => File.ReadAllText(Checkout.PathOf("src/Quorate.Kernel/Limits.cs"));
+    private static string Source => File.ReadAllText(Checkout.PathOf("src/Core/Quorate.Kernel/Limits.cs"));
 
     [Fact]
     public void The_limits_page_matches_the_source()

@@ -20,7 +20,7 @@ public static class ProtocolFolders
         var violations = new List<Violation>();
         foreach (var source in sources)
         {
-            if (source.Folders is not ["src", "Quorate.Protocols", var folder, ..])
+            if (source.Folders is not ["src", "Core", "Quorate.Protocols", var folder, ..])
                 continue;
             var root = source.Tree.GetRoot();
             foreach (var node in root.DescendantNodes())
@@ -58,8 +58,8 @@ public class ProtocolFolderTests
     {
         var folders = Files
             .Sources("src")
-            .Where(s => s.Folders is ["src", "Quorate.Protocols", _, ..])
-            .Select(s => string.Join('/', s.Folders[..3]))
+            .Where(s => s.Folders is ["src", "Core", "Quorate.Protocols", _, ..])
+            .Select(s => string.Join('/', s.Folders[..4]))
             .Distinct();
         Violations.AssertNone(ProtocolFolders.CheckReadmes(folders, f => File.Exists(Checkout.PathOf(f))));
     }
@@ -70,7 +70,7 @@ public class ProtocolFolderTests
     [InlineData("namespace Quorate.Protocols.Raft;\nclass Snippet { object X() => Quorate.Protocols.Paxos.Rule.First; }")]
     [InlineData("namespace Quorate.Protocols.Zab;\nclass Snippet;")]
     public void A_protocol_that_uses_another_is_reported(string text) =>
-        Assert.Single(ProtocolFolders.CheckDependencies([new Source("src/Quorate.Protocols/Raft/Snippet.cs", text)]));
+        Assert.Single(ProtocolFolders.CheckDependencies([new Source("src/Core/Quorate.Protocols/Raft/Snippet.cs", text)]));
 
     [Theory]
     [InlineData("Raft", "Quorums")]
@@ -80,7 +80,7 @@ public class ProtocolFolderTests
         Assert.Empty(
             ProtocolFolders.CheckDependencies([
                 new Source(
-                    $"src/Quorate.Protocols/{folder}/Snippet.cs",
+                    $"src/Core/Quorate.Protocols/{folder}/Snippet.cs",
                     $"using Quorate.Protocols.{other};\nnamespace Quorate.Protocols.{folder};\nclass Snippet;"
                 ),
             ])
@@ -88,5 +88,5 @@ public class ProtocolFolderTests
 
     [Fact]
     public void A_folder_without_a_README_is_reported() =>
-        Assert.Single(ProtocolFolders.CheckReadmes(["src/Quorate.Protocols/Raft"], _ => false));
+        Assert.Single(ProtocolFolders.CheckReadmes(["src/Core/Quorate.Protocols/Raft"], _ => false));
 }

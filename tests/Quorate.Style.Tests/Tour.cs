@@ -41,7 +41,7 @@ public class TourTests
     [Fact]
     public void A_method_that_moved_is_reported()
     {
-        var violations = Tour.Check("[x](../../src/Quorate.Transport/Sockets/EventLoop.cs) `Turn`, `Fly`", Files.Read);
+        var violations = Tour.Check("[x](../../src/Core/Quorate.Transport/Sockets/EventLoop.cs) `Turn`, `Fly`", Files.Read);
         Assert.EndsWith("EventLoop.cs has no method Fly", Assert.Single(violations).What, StringComparison.Ordinal);
     }
 }

@@ -54,7 +54,7 @@ public static partial class Wording
         new(
             sources
                 .SelectMany(source =>
-                    CommentOrString().Matches(source.Text).Where(text => Avoided().IsMatch(text.Value)).Select(_ => source.Folders[1])
+                    CommentOrString().Matches(source.Text).Where(text => Avoided().IsMatch(text.Value)).Select(_ => source.Project)
                 )
                 .CountBy(project => project)
                 .ToDictionary(),

@@ -72,7 +72,7 @@ changed_projects() {
     local base
     base=$(git merge-base HEAD '@{upstream}' 2>/dev/null) || base=HEAD
     { git diff --name-only "$base"; git ls-files --others --exclude-standard; } 2>/dev/null |
-        awk -F / 'BEGIN { printf ":" } NF > 2 && !seen[$2]++ { printf "%s:", $2 }'
+        awk -F / 'BEGIN { printf ":" } { name = $2 ~ /^(Core|Tools)$/ ? $3 : $2 } NF > 2 && !seen[name]++ { printf "%s:", name }'
 }
 
 # Gives the tests the assemblies that ./quorate has compiled ahead of time, which saves seconds in each job. The next build restores them.
@@ -99,7 +99,7 @@ build_projects() {
     fi || { wait; print_errors "$log"; abort "The build failed; see $log"; }
 }
 
-# Builds the tests with the planted bugs (src/Quorate.Kernel/Mutants.cs), in folders of their own.
+# Builds the tests with the planted bugs (src/Core/Quorate.Kernel/Mutants.cs), in folders of their own.
 build_mutants() {
     local project with_mutants=()
     for project in "${projects[@]}"; do

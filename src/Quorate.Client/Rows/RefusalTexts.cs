@@ -5,7 +5,7 @@ namespace Quorate.Client;
 
 /// <summary>
 /// Rewords the texts with which members reject a command. Those texts are replicated and count in the state digest, so the members cannot
-/// change them (src/Quorate.Primitives/Rows/README.md). The same applies to texts that are stored in the group catalog.
+/// change them (src/Core/Quorate.Primitives/Rows/README.md). The same applies to texts that are stored in the group catalog.
 /// </summary>
 internal static partial class RefusalTexts
 {

@@ -3,7 +3,7 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Core;
 
-/// <summary>Tests that messages are sent and delivered at most once (src/Quorate.Runtime/Messages/README.md, rules 9 and 10).</summary>
+/// <summary>Tests that messages are sent and delivered at most once (src/Core/Quorate.Runtime/Messages/README.md, rules 9 and 10).</summary>
 public class AtMostOnceTests
 {
     [Fact]

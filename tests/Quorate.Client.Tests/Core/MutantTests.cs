@@ -4,7 +4,7 @@ using Quorate.Client.Tests.Queues;
 namespace Quorate.Client.Tests.Core;
 
 /// <summary>
-/// Plants bugs in the client's core (src/Quorate.Kernel/Mutants.cs). Each test must pass without its bug and fail with it.
+/// Plants bugs in the client's core (src/Core/Quorate.Kernel/Mutants.cs). Each test must pass without its bug and fail with it.
 /// </summary>
 [Trait("Category", "Mutants")]
 public class MutantTests

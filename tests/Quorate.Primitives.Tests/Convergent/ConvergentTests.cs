@@ -5,7 +5,7 @@ using Quorate.Wire;
 namespace Quorate.Primitives.Tests.Convergent;
 
 /// <summary>
-/// Tests the convergent state on which every type of a gossip group relies (src/Quorate.Primitives/Convergent/README.md).
+/// Tests the convergent state on which every type of a gossip group relies (src/Core/Quorate.Primitives/Convergent/README.md).
 /// </summary>
 public sealed class ConvergentTests
 {

@@ -3,7 +3,7 @@ using static Quorate.Scripting.TreeDriver;
 
 namespace Quorate.Protocols.Tests.Broadcast;
 
-/// <summary>Tests the rules of src/Quorate.Protocols/Broadcast/README.md on a single member.</summary>
+/// <summary>Tests the rules of src/Core/Quorate.Protocols/Broadcast/README.md on a single member.</summary>
 public class TreeRulesTests
 {
     private const long Milli = 1_000,
