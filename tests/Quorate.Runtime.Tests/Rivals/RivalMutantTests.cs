@@ -12,7 +12,7 @@ public partial class RivalMutantTests
     public static TheoryData<Mutant> Planted =>
         [
             .. Hook()
-                .Matches(File.ReadAllText(Checkout.PathOf("src/Core/Quorate.Runtime/Joining/RivalRules.cs")))
+                .Matches(File.ReadAllText(Checkout.PathOf("src/Core/Quorate.Runtime/Joining/Rivals/RivalRules.cs")))
                 .Select(static hook => Enum.Parse<Mutant>(hook.Value))
                 .Append(Mutant.GoneClusterDisplacesRecovery),
         ];
