@@ -22,11 +22,11 @@ divided_projects=" Interop Simulation "
 # These classes of those projects take so long that each of their tests is a job.
 divided_classes=" ChaosTests GroupSimulationTests QueueSimulationTests TypedSimulationTests "
 
-# tests/Quorate.Storage.Tests has the name Storage.
+# tests/Quorate.Storage.Tests has the name Storage, and tests/Quorate.Tests has the name Quorate.
 name_of() {
     local name=${1##*/}
-    name=${name#Quorate.}
-    echo "${name%.Tests}"
+    name=${name%.Tests}
+    echo "${name#Quorate.}"
 }
 
 uses_trait() { grep -rqsE --include='*.cs' --exclude-dir=obj "Trait\(\"$2\", \"$3\"\)" "$1"; }

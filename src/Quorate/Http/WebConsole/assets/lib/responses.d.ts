@@ -1,4 +1,4 @@
-// Generated with: QUORATE_REWRITE=1 dotnet test tests/Quorate.Cli.Tests --filter OpenApiTests
+// Generated with: QUORATE_REWRITE=1 dotnet test tests/Quorate.Tests --filter OpenApiTests
 
 export interface AclEntry {
   scheme: string;
