@@ -88,7 +88,7 @@ internal sealed class StopChecker(Fleet fleet, FleetFaults faults)
         if (member.Stop.HasDeparted && !member.HasDeparted)
             OnDeparted(instance, member);
         member.HasServed |= instance.Serves;
-        foreach (var named in instance.Member.Host?.Recorded?.Configuration.Members ?? [])
+        foreach (var named in instance.Serves ? instance.Member.Sessions.Configuration.Members : [])
             if (
                 _admitted.Add((named.Id, named.Directory))
                 && Array.Find(fleet.Running, i => i.Instance!.Directory.Directory == named.Directory) is { } added
