@@ -13,7 +13,7 @@ internal sealed class RivalChecker(Fleet fleet, FleetFaults faults, FleetNotices
     private const long MeetingMicros = 15_000_000;
 
     private readonly SortedDictionary<ulong, Cluster> _clusters = [];
-    private readonly Dictionary<SimInstance, long> _servingSince = [];
+    private readonly OrderedDictionary<SimInstance, long> _servingSince = [];
 
     /// <summary>The restore drills through whose creation and notice a member has served.</summary>
     private readonly HashSet<(ulong Directory, ulong Drill)> _outlived = [];

@@ -6,26 +6,28 @@ namespace Quorate.Simulation.Planted;
 /// <summary>Loads the planted bugs from catalogue.txt.</summary>
 internal static class PlantedBugCatalog
 {
-    /// <summary>The simulations that a row can name.</summary>
-    private static readonly Dictionary<string, SimOptions> s_simulations = new()
-    {
-        ["core"] = new(),
-        ["varied"] = new() { Varied = true },
-        ["backup"] = new() { Protocol = "primary-backup" },
-        ["served"] = new() { World = WorldKind.Served },
-        ["typed"] = new() { World = WorldKind.Typed, FaultMicros = 8_000_000 },
-        ["queues"] = new() { World = WorldKind.Queues, FaultMicros = 6_000_000 },
-        ["groups"] = new() { World = WorldKind.Groups, FaultMicros = 6_000_000 },
-        ["keys"] = new() { World = WorldKind.Keys, FaultMicros = 6_000_000 },
-        ["cas"] = new() { World = WorldKind.Cas, FaultMicros = 2_000_000 },
-        ["gossip"] = new() { World = WorldKind.Convergent },
-        ["tree"] = new() { World = WorldKind.Tree },
-        ["pbft"] = new() { World = WorldKind.Pbft },
-        ["swim"] = new() { World = WorldKind.Swim },
-        ["2pc"] = new() { World = WorldKind.Commit, Protocol = "2pc" },
-        ["3pc"] = new() { World = WorldKind.Commit, Protocol = "3pc" },
-        ["fleet"] = new() { World = WorldKind.Fleet },
-    };
+    /// <summary>Returns a simulation that a row can name.</summary>
+    private static SimOptions? FindSimulation(string name) =>
+        name switch
+        {
+            "core" => new(),
+            "varied" => new() { Varied = true },
+            "backup" => new() { Protocol = "primary-backup" },
+            "served" => new() { World = WorldKind.Served },
+            "typed" => new() { World = WorldKind.Typed, FaultMicros = 8_000_000 },
+            "queues" => new() { World = WorldKind.Queues, FaultMicros = 6_000_000 },
+            "groups" => new() { World = WorldKind.Groups, FaultMicros = 6_000_000 },
+            "keys" => new() { World = WorldKind.Keys, FaultMicros = 6_000_000 },
+            "cas" => new() { World = WorldKind.Cas, FaultMicros = 2_000_000 },
+            "gossip" => new() { World = WorldKind.Convergent },
+            "tree" => new() { World = WorldKind.Tree },
+            "pbft" => new() { World = WorldKind.Pbft },
+            "swim" => new() { World = WorldKind.Swim },
+            "2pc" => new() { World = WorldKind.Commit, Protocol = "2pc" },
+            "3pc" => new() { World = WorldKind.Commit, Protocol = "3pc" },
+            "fleet" => new() { World = WorldKind.Fleet },
+            _ => null,
+        };
 
     /// <summary>All planted bugs, in file order.</summary>
     public static IReadOnlyList<PlantedBug> All { get; } = Parse(Text("catalogue.txt"));
@@ -59,7 +61,7 @@ internal static class PlantedBugCatalog
     {
         string[] words = text.Split(' ');
         int Number(int at) => words.Length > at ? int.Parse(words[at], CultureInfo.InvariantCulture) : 0;
-        if (s_simulations.TryGetValue(words[0], out var options))
+        if (FindSimulation(words[0]) is { } options)
             return words.Length > 3
                 ? new(DetectionTool.Seeds, $"{words[0]} with {words[3]}", Number(1), Number(2))
                 {
