@@ -59,10 +59,13 @@ public sealed class PartitionRecoveryTests
         RunCommand(all, "groups", "create", "orders", "--partitions", "1", "--replicas", "4");
         var holders = HoldersOf(all);
         long before = Put(all, "bolts");
-        foreach (var lost in holders[2..])
+        // A metric can be a second old, and thus from before the first election. The leader goes last, so that no successor is elected.
+        all.WaitUntil(() => holders[..2].All(static left => LeaderKnownTo(left) != 0));
+        var leader = all[LeaderKnownTo(holders[0]) - 1];
+        foreach (var lost in holders[2..].OrderBy(lost => lost == leader))
             lost.Kill();
         // A leader that is still in office would take the vote from the first empty member. The two copies are a quorum for that change.
-        all.WaitUntil(() => holders[..2].All(KnowsNoLeader));
+        all.WaitUntil(() => holders[..2].All(static left => LeaderKnownTo(left) == 0));
         foreach (var lost in holders[2..])
             Directory.Delete(lost.Data, recursive: true);
         foreach (var lost in holders[2..])
@@ -98,8 +101,11 @@ public sealed class PartitionRecoveryTests
         ];
     }
 
-    private static bool KnowsNoLeader(ClusterMember member) =>
-        Regex.IsMatch(Get(member, "/metrics"), """^quorate_partition_leader{.*group="orders".*} 0$""", RegexOptions.Multiline);
+    private static int LeaderKnownTo(ClusterMember member) =>
+        Regex.Match(Get(member, "/metrics"), """^quorate_partition_leader{.*group="orders".*} (\d+)$""", RegexOptions.Multiline)
+            is { Success: true } line
+            ? int.Parse(line.Groups[1].Value, CultureInfo.InvariantCulture)
+            : 0;
 
     /// <summary>The log of a recovered partition continues at position 2^30, which is 1073741824.</summary>
     private static bool HasThreeVotersAfterRecovery(string line) =>
