@@ -53,7 +53,7 @@ public class CasSimulationTests
                             unknown++;
                         else if (line.Contains(nameof(CoreEvent.NotParticipating), StringComparison.Ordinal))
                             aside++;
-                        else if (line.Contains("catches up before it votes", StringComparison.Ordinal))
+                        else if (line.Contains(nameof(CoreEvent.BecameLearner), StringComparison.Ordinal))
                             joined++;
                         else if (line.Contains("Rescan of", StringComparison.Ordinal))
                             rescans++;
