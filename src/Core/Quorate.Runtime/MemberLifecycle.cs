@@ -88,7 +88,7 @@ internal sealed class MemberLifecycle
     /// <summary>Gets the time at which retiring or closing is cut short.</summary>
     public long Deadline { get; private set; } = Instant.Never;
 
-    /// <summary>Gets a value indicating whether the present instance has to end. A candidate holds nothing, so it ends at once.</summary>
+    /// <summary>Gets a value indicating whether the present instance has to end. Without a member, it ends at once.</summary>
     public bool MustEnd =>
         Stage >= StopStage.Released
         || (_instance is { } instance && (instance.IsSuspended != IsSuspended || instance.Managed is { Stop.HasDeparted: true }));

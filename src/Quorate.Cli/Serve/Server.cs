@@ -17,7 +17,7 @@ namespace Quorate.Cli.Serve;
 /// </summary>
 internal static class Server
 {
-    /// <summary>The process must exit within 5 s of SIGTERM (DESIGN §8).</summary>
+    /// <summary>The process must exit within 5 s of SIGTERM (DESIGN §8), plus the time of a departure.</summary>
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(4.5);
     private static readonly TimeSpan s_reloadInterval = TimeSpan.FromSeconds(1);
 

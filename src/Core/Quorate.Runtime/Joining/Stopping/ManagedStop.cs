@@ -2,7 +2,8 @@ namespace Quorate.Runtime.Joining;
 
 /// <summary>
 /// Carries out the stop of a managed member, until it may retire (joining.md §6). It acts on the decisions of
-/// <see cref="PersistentStop"/>, <see cref="Departure"/> and <see cref="LastMember"/>, which do not know of each other.
+/// <see cref="PersistentStop"/>, <see cref="Departure"/> and <see cref="LastMember"/>. A departure succeeds when
+/// <see cref="ManagedMember"/> learns of the member's removal.
 /// </summary>
 internal sealed class ManagedStop(Instance instance, Member member, ManagedPeers peers, Func<PendingRepairs> findRepairs)
 {
@@ -135,7 +136,7 @@ internal sealed class ManagedStop(Instance instance, Member member, ManagedPeers
         AnnounceLastStage();
     }
 
-    /// <summary>A loss is a failure if the operator expects a backup, and this process has served clients.</summary>
+    /// <summary>A loss is a failure if the operator expects a backup, and this member has served clients.</summary>
     private void EndCluster(long now)
     {
         bool mayStop = _last.TryFinish(now);
