@@ -217,6 +217,7 @@ enum Mutant
     LaterNamesakeKeepsServing,
     DormantClusterServesBesideNamesake,
     NamesakeForgotten,
+    DormantWitnessLetsPeersServe,
     GoneClusterDisplacesRecovery,
     DrillStopsProduction,
     YieldingVotersStopSuccessor,

@@ -123,6 +123,20 @@ public class NamesakeRulesTests
     }
 
     [Fact]
+    public void A_member_that_has_restarted_stops_its_peers_for_the_same_rivals_as_one_that_serves()
+    {
+        foreach (var pair in Current)
+        foreach (var (own, other) in new[] { (pair.Earlier, pair.Later), (pair.Later, pair.Earlier) })
+        {
+            CardFinding Find(ClusterSighting? stored, long servedAt) =>
+                RivalRules.FindRival(new(own.Sighting, [other.Card], servedAt), new(stored, false, 0, false), 0);
+
+            var serving = Find(null, 0);
+            Assert.True(Find(serving.Rival, CardEvidence.LongAgo).StopsPeers == serving.StopsPeers, $"{pair}");
+        }
+    }
+
+    [Fact]
     public void Of_two_rivals_the_same_one_is_reported_whichever_card_is_newer()
     {
         var pair = Current.First(static p => p is { IsClockBehind: false, Earlier.Serves: true });

@@ -44,6 +44,24 @@ public class NamesakeTests
     }
 
     [Fact]
+    public void A_cluster_keeps_yielding_when_the_only_member_that_reaches_its_rival_restarts()
+    {
+        var fleet = new Fleet(isDisposable: false) { AllowsSecondCluster = true };
+        var faults = new FleetFaults(fleet);
+        var old = fleet.AddReady(3);
+        faults.SplitDiscovery(old);
+        var later = fleet.AddReady(3);
+        faults.Heal();
+        fleet.Separate(old, later[1..]);
+        fleet.Until(() => !Array.Exists(later, static m => m.Serves), "the later cluster yields");
+
+        later[0].Kill();
+        later[0].Start();
+
+        fleet.Keep(() => !Array.Exists(later, static m => m.Serves), "OneCluster", 2 * LockMicros);
+    }
+
+    [Fact]
     public void A_cluster_that_returns_after_its_restore_never_serves_and_does_not_stop_its_successor()
     {
         var (fleet, old) = Single();

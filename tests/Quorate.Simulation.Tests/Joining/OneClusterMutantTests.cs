@@ -25,6 +25,7 @@ public class OneClusterMutantTests
             s_namesakes.A_restored_cluster_serves_only_when_the_old_one_has_stopped_and_its_locks_have_expired,
         [Mutant.LaterNamesakeKeepsServing] = s_namesakes.The_later_of_two_serving_clusters_stops_until_an_operator_chooses,
         [Mutant.NamesakeForgotten] = s_namesakes.The_later_of_two_serving_clusters_stops_until_an_operator_chooses,
+        [Mutant.DormantWitnessLetsPeersServe] = s_namesakes.A_cluster_keeps_yielding_when_the_only_member_that_reaches_its_rival_restarts,
         [Mutant.DormantClusterServesBesideNamesake] =
             s_namesakes.A_cluster_that_returns_after_its_restore_never_serves_and_does_not_stop_its_successor,
         [Mutant.GoneClusterDisplacesRecovery] = static () =>

@@ -63,7 +63,21 @@ internal sealed class FleetWorld
         Action[] usual = [Add, Start, Start, Crash, Faults.Heal, Separate];
         Action[] own = _isAboutStops
             ? [Add, Drain, Stop, Stop, StopCluster, StopCluster, Suspend]
-            : [Restore, Restore, Recover, FormAnother, CrashCluster, CrashCluster, Start, SplitDiscovery, Slow, Retire, Stop];
+            :
+            [
+                Restore,
+                Restore,
+                Recover,
+                FormAnother,
+                CrashCluster,
+                CrashCluster,
+                Start,
+                SplitDiscovery,
+                Slow,
+                Retire,
+                Stop,
+                LeaveOneWitness,
+            ];
         Action[] actions = [Start, .. usual.Concat(own).Where(_ => Fleet.Below(4) > 0)];
         for (int i = 0; i < _actions; i++)
         {
@@ -121,6 +135,25 @@ internal sealed class FleetWorld
     {
         var side = AnySide();
         Faults.Hide(side, [.. Fleet.All.Except(side)]);
+    }
+
+    /// <summary>Lets only one member of the newest cluster reach the other instances. It may restart after it has met them.</summary>
+    private void LeaveOneWitness()
+    {
+        if (Clusters.Length == 1)
+            FormAnother();
+        Fleet.Run(Fleet.Below(10 * Second));
+        if (Fleet.Members is not [.., var witness])
+            return;
+        var cluster = Fleet.MembersOf(witness.Member.ClusterId);
+        Faults.Heal();
+        Faults.Drop([.. cluster.Except([witness])], [.. Fleet.All.Except(cluster)]);
+        Fleet.Run(Fleet.Below(10 * Second));
+        if (!witness.Alive || Fleet.Below(3) == 0)
+            return;
+        Faults.Crash(witness);
+        witness.Start();
+        Fleet.Run(Fleet.Below(40 * Second));
     }
 
     private void SplitDiscovery() => Faults.SplitDiscovery(AnySide());

@@ -79,6 +79,8 @@ internal sealed class RivalChecker(Fleet fleet, FleetFaults faults, FleetNotices
             fleet.Require(Now - Math.Max(seenSince, _servingSince[member]) < MeetingMicros || !faults.Sees(other, member), "OneCluster");
             fleet.Require(!wasDormant || seenSince > Math.Max(member.InstanceSince, Now - MeetingMicros), "NoServingBesideRival");
         }
+        if (own.ServedAt < Now - RivalRules.DormantMicros)
+            fleet.Require(!Array.Exists(fleet.MembersOf(own.Sighting.Cluster), peer => MustStop(peer, member)), "NoServingBesideRival");
         foreach (var notice in fleet.Notices?.Where(n => n.Cluster != own.Sighting.Cluster) ?? [])
         {
             long writtenAt = notices.WrittenAt(notice.Cluster);
@@ -92,6 +94,16 @@ internal sealed class RivalChecker(Fleet fleet, FleetFaults faults, FleetNotices
         }
         fleet.Require(own.StoppedBy.Count == 0, "OperatorChooses");
         (own.ServedAt, own.ServedMillis) = (Now, member.Now.WallMillis);
+    }
+
+    /// <summary>Determines whether a member has long seen an earlier cluster serve, and could tell a peer.</summary>
+    private bool MustStop(SimInstance witness, SimInstance peer)
+    {
+        var own = Of(witness).Sighting;
+        bool IsSeen(SimInstance other, long since) =>
+            faults.Sees(witness, other) && Now - new[] { since, witness.MemberSince, faults.ChangedAt }.Max() > MeetingMicros;
+        bool IsEarlier(ClusterSighting other) => other.Precedes(own) && !own.GivenUp.Contains(other.Cluster);
+        return IsSeen(peer, peer.MemberSince) && _servingSince.Any(s => IsEarlier(Of(s.Key).Sighting) && IsSeen(s.Key, s.Value));
     }
 
     /// <summary>A cluster that serves may stop only for one that it was given up for, or for an earlier one that serves.</summary>

@@ -70,7 +70,7 @@ internal sealed record CardEvidence(ClusterSighting Own, RivalCard[] Cards, long
 
 /// <summary>What follows from the cards and notices so far.</summary>
 /// <param name="Rival">The cluster to which the member yields. It is stored, so that it outlasts the evidence and a restart.</param>
-/// <param name="StopsPeers">Whether peers that serve must yield too. Otherwise the finding rests on this member's history.</param>
+/// <param name="StopsPeers">Whether the peers must yield too. Otherwise the finding rests on this member's history.</param>
 /// <param name="IsAsking">Whether the member has started, and does not know yet whether a rival answers.</param>
 /// <param name="Reported">The cluster of which the operator is warned, whichever of the two yields.</param>
 internal sealed record CardFinding(ClusterSighting? Rival, bool StopsPeers, long YieldedAt, bool IsAsking, ClusterSighting? Reported = null)

@@ -64,6 +64,9 @@ internal static class RivalRules
             && (FindStoppingCard(seen, isActive) ?? FindStoppingNotice(seen, !isActive && !found.IsAsking)) is { } rival
         )
             found = found with { Rival = rival, StopsPeers = isActive, YieldedAt = now };
+        bool wouldStopIfActive = found.Rival is not null && FindStoppingCard(seen, isActive: true) is not null;
+        Mutants.Swap(Mutant.DormantWitnessLetsPeersServe, ref wouldStopIfActive, false);
+        found = found with { StopsPeers = found.StopsPeers || wouldStopIfActive };
         var answering = seen
             .Cards.Where(static card => card is { IsMember: true, Sighting.HasLog: true })
             .MinBy(static card => card.Sighting.Cluster); // a fixed choice, so that two rivals do not alternate in the log
