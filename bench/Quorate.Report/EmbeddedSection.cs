@@ -3,6 +3,9 @@ namespace Quorate.Report;
 /// <summary>Compares applications that embed a member with those that embed dotNext, and on request with the previous release.</summary>
 internal sealed class EmbeddedSection(Run run)
 {
+    public const string Name = "embedded";
+    public const string Title = "Embedded members";
+
     private static readonly string[] s_startRows =
     [
         "process start to first write, ms",
@@ -38,7 +41,7 @@ internal sealed class EmbeddedSection(Run run)
         Subject[] others = [new("dotNext", dotNext, "DotNextNode.Start"), new("dotNext, tuned", dotNext, "DotNextNode.StartTuned")];
         var section = new EmbeddedSection(run);
         run.Page.Section(
-            "Embedded members",
+            Title,
             $"""
             Three processes each embed a member with default settings, and sync their writes to disk. The application references a
             NuGet package, and is built with `dotnet build -c Release`. dotNext is DotNext.Net.Cluster {applications.DotNextVersion} with

@@ -32,7 +32,7 @@ var scenarios = Flag.Optional<string?>(
     "Run only these scenarios of pauses: " + string.Join(", ", Scenario.Names)
 );
 var withoutPeers = Flag.Switch("--without-peers", "Omit ZooKeeper and etcd from the section pauses");
-var publish = Flag.Switch("--publish", "With --only pauses: replace that section of the published page");
+var publish = Flag.Switch("--publish", "With --only pauses or --only embedded: replace that section of the published page");
 var rounds = Flag.WithDefault("--rounds", "N", DefaultRounds, "Rounds of each comparison; a run with fewer than the default is partial");
 var seconds = Flag.Seconds("--seconds", 1.5, "Duration of one measurement in a round");
 var firstPort = Flag.WithDefault("--port", "N", 28900, $"The first of {Run.PortCount} loopback ports for the servers");
@@ -70,8 +70,14 @@ command.SetAction(parsed =>
         bool hasPeers = !parsed.GetValue(withoutPeers),
             isReduced = isSmoke || chosen is not null || !hasPeers,
             isComplete = parsed.GetValue(only) is null && !isReduced && count >= DefaultRounds;
-        if (parsed.GetValue(publish) && (isReduced || selected is not [PausesSection.Name] || Machine.Etcd is null))
-            throw new CommandException("--publish needs --only pauses with all scenarios and full sizes, and both ZooKeeper and etcd");
+        string? title = selected switch
+        {
+            [PausesSection.Name] when Machine.Etcd is not null => PausesSection.Title,
+            [EmbeddedSection.Name] => EmbeddedSection.Title,
+            _ => null,
+        };
+        if (parsed.GetValue(publish) && (isReduced || title is null))
+            throw new CommandException("--publish needs --only pauses or --only embedded, with all scenarios, sizes and peers");
         var destination = await Destination.ChooseAsync(root, parsed.GetValue(output), isComplete, cancelled);
         Machine.CheckPrograms(hasPeers ? selected : [.. selected.Except([PausesSection.Name])], isComplete);
         string measured = await Builds.CurrentAsync(root, parsed.GetValue(program), cancelled);
@@ -95,7 +101,7 @@ command.SetAction(parsed =>
         };
         run.Log("wrote " + destination.Finish(await Sections.MeasureAsync(run, cancelled)));
         if (parsed.GetValue(publish))
-            run.Log("updated " + destination.PublishSection(PausesSection.Title));
+            run.Log("updated " + destination.PublishSection(title!));
         return 0;
     })
 );

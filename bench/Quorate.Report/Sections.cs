@@ -17,7 +17,7 @@ internal static class Sections
         (["growth"], GrowthSection.MeasureAsync),
         (["stores"], StoresSection.MeasureAsync),
         (["failover"], FailoverSection.MeasureAsync),
-        (["embedded"], EmbeddedSection.MeasureAsync),
+        ([EmbeddedSection.Name], EmbeddedSection.MeasureAsync),
         (["client"], CommandSections.ClientAsync),
         (["memory"], CommandSections.MemoryAsync),
         (["import"], CommandSections.ImportAsync),

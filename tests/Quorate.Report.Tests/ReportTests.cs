@@ -90,8 +90,9 @@ public sealed class ReportTests : IDisposable
     [InlineData("--only=pauses", "--smoke")]
     [InlineData("--only=pauses", "--without-peers")]
     [InlineData("--only=pauses", "--scenarios=deep-path")]
+    [InlineData("--only=embedded", "--smoke")]
     [InlineData("--only=recorder", "--rounds=3")]
-    public async Task Only_the_whole_section_on_pauses_is_published_alone(string only, string option)
+    public async Task Only_the_whole_section_on_pauses_or_embedding_is_published_alone(string only, string option)
     {
         Assert.Matches("code 2: .*--publish needs", await FailureOfAsync("--publish", only, option));
         Assert.Equal(OldPage, Read(Published));
