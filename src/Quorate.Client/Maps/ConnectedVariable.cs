@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using Quorate.Wire;
 
@@ -100,10 +99,15 @@ internal sealed class ConnectedCounter(DataRows rows) : QuorateCounter
     }
 
     public override Task<bool> SetIfAbsentAsync(long value, CancellationToken cancellationToken = default) =>
-        SingleRow.TrySetAsync(rows, version: 0, BytesOf(value), "set_if_absent", cancellationToken);
+        SingleRow.TrySetAsync(rows, version: 0, StoredNumber.Of(value), "set_if_absent", cancellationToken);
 
     public override Task<bool> CompareAndSetAsync(long expected, long value, CancellationToken cancellationToken = default) =>
-        SingleRow.SetIfAsync(rows, stored => (stored is null ? 0 : NumberOf(stored)) == expected, BytesOf(value), cancellationToken);
+        SingleRow.SetIfAsync(
+            rows,
+            stored => (stored is null ? 0 : NumberOf(stored)) == expected,
+            StoredNumber.Of(value),
+            cancellationToken
+        );
 
     public override Task<long> AddAsync(long amount, CancellationToken cancellationToken = default) =>
         AddAsync(rows, amount, "add", cancellationToken);
@@ -123,13 +127,6 @@ internal sealed class ConnectedCounter(DataRows rows) : QuorateCounter
         var r = new ByteReader(call.Bytes.Written);
         r.Int64();
         return NumberOf(r.Sized());
-    }
-
-    private static byte[] BytesOf(long number)
-    {
-        byte[] bytes = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(bytes, number);
-        return bytes;
     }
 
     private long NumberOf(ReadOnlySpan<byte> stored)

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -99,7 +98,7 @@ internal sealed class TransactedRow(byte[] key)
             TtlMillis = ttlMillis;
     }
 
-    public void SetNumber(DataRows by, long number, KeyFamily family) => Set(by, BytesOf(number), family);
+    public void SetNumber(DataRows by, long number, KeyFamily family) => Set(by, StoredNumber.Of(number), family);
 
     public void Remove(DataRows by)
     {
@@ -147,13 +146,6 @@ internal sealed class TransactedRow(byte[] key)
 
     private static bool Overflows(long number, long amount) =>
         amount > 0 ? number > long.MaxValue - amount : number < long.MinValue - amount;
-
-    private static byte[] BytesOf(long number)
-    {
-        byte[] bytes = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(bytes, number);
-        return bytes;
-    }
 
     /// <summary>Tells the client's caches about the write, if there is one.</summary>
     public void MarkChanged() => WrittenBy?.MarkChanged(WrittenBy.CachedHashOf(key));
@@ -205,7 +197,7 @@ internal sealed class TransactedRow(byte[] key)
                 Action = Action,
                 Version = Family.Code,
                 Key = key,
-                Value = Action == DataAction.Add ? BytesOf(Added) : SetValue,
+                Value = Action == DataAction.Add ? StoredNumber.Of(Added) : SetValue,
                 TtlMillis = Action == DataAction.Set ? TtlMillis : 0,
             },
             into

@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.Raft;
 
 namespace Quorate.Protocols.Tests.Raft;

@@ -12,8 +12,7 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
 {
     private const byte NewTerm = 0x80;
     private const int MinEntryBytes = 9;
-    private TermedEntry[] _entries = [];
-    private int _used;
+    private readonly DecodedEntries<TermedEntry> _entries = new();
 
     /// <summary>
     /// Writes the entries from <paramref name="first"/> to <paramref name="last"/>. <paramref name="term"/> is the term of the entry before
@@ -47,7 +46,7 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
         int count = r.Count(MinEntryBytes);
         if (r.Failed || term > max)
             return false;
-        var entries = EnsureCapacity(count);
+        var entries = _entries.Take(count);
         for (int i = 0; i < count; i++)
             if (!TryRead(ref r, ref term, max, chunks, out entries[i]))
                 return false;
@@ -77,16 +76,5 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
             return false; // computed at the origin, so corruption never spreads
         entry = new TermedEntry(term, new Entry(entryKind, chunks.Copy(payload, checksum)));
         return true;
-    }
-
-    /// <summary>Sizes the buffer, and clears leftovers of the previous run so that their chunks can be collected.</summary>
-    private TermedEntry[] EnsureCapacity(int count)
-    {
-        if (_entries.Length < count)
-            _entries = new TermedEntry[Math.Max(count, _entries.Length * 2)];
-        else if (_used > count)
-            Array.Clear(_entries, count, _used - count);
-        _used = count;
-        return _entries;
     }
 }

@@ -42,6 +42,8 @@ internal abstract class ReplicaState(ReadRounds reads)
     public long EchoedRound;
     public Ticket AckedGate;
 
+    /// <summary>Whether the host refuses new writes. Raft and Multi-Paxos then prefer another leader.</summary>
+    public bool LogSpaceLow;
     public bool Retiring;
     public long HeartbeatDeadline = Instant.Never;
     public ReadRounds Reads = reads;

@@ -37,7 +37,7 @@ internal abstract class ReadReplyMessage(ulong run, long token, long index, bool
 /// The Append of Raft and primary-backup. It carries entries, or serves as a probe, commit notification or heartbeat. The sender specifies
 /// the range First to Last (empty if Last is First - 1), which the codec copies from the journal.
 /// </summary>
-internal abstract class AppendMessage : ProtocolMessage
+internal sealed class Append : ProtocolMessage
 {
     public required ulong Term { get; init; }
     public required long PrevIndex { get; init; }
@@ -76,5 +76,30 @@ internal abstract class AppendMessage : ProtocolMessage
         w.Int64(ProvenMicros);
         w.UInt64(ProvenRun);
         return EntryRun.Write(w, entries, First, Last, PrevTerm, Term);
+    }
+
+    public static Append? Read(ref ByteReader r, EntryRun run, PayloadChunks chunks)
+    {
+        ulong term = r.UInt64();
+        long prevIndex = r.Int64();
+        ulong prevTerm = r.UInt64();
+        long commit = r.Int64();
+        long round = r.Int64();
+        long proven = r.Int64();
+        ulong provenRun = r.UInt64();
+        if (r.Failed || prevIndex < 0 || !run.TryRead(ref r, prevTerm, term, chunks, out var entries))
+            return null;
+        return new Append
+        {
+            Term = term,
+            PrevIndex = prevIndex,
+            PrevTerm = prevTerm,
+            Last = prevIndex + entries.Length,
+            Commit = commit,
+            Round = round,
+            ProvenMicros = proven,
+            ProvenRun = provenRun,
+            Entries = entries,
+        };
     }
 }

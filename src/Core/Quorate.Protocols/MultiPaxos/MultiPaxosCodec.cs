@@ -14,8 +14,7 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     private const byte NewStamp = 0x80;
     private const int MinEntryBytes = 9;
     private const int RunBytes = 25;
-    private StampedEntry[] _entries = [];
-    private int _used;
+    private readonly DecodedEntries<StampedEntry> _entries = new();
 
     private enum Kind : byte
     {
@@ -243,23 +242,12 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         return EntryRead.Here;
     }
 
-    /// <summary>Returns the buffer for decoded entries, clearing leftover ones so that their chunks can be freed.</summary>
-    private StampedEntry[] EnsureCapacity(int count)
-    {
-        if (_entries.Length < count)
-            _entries = new StampedEntry[Math.Max(count, _entries.Length * 2)];
-        else if (_used > count)
-            Array.Clear(_entries, count, _used - count);
-        _used = count;
-        return _entries;
-    }
-
     private ReadOnlyMemory<StampedEntry> ReadEntries(ref ByteReader r, PayloadChunks chunks, ulong max)
     {
         int count = r.Count(MinEntryBytes);
         if (r.Failed)
             return default;
-        var entries = EnsureCapacity(count);
+        var entries = _entries.Take(count);
         ulong stamp = 0;
         for (int i = 0; i < count; i++)
         {

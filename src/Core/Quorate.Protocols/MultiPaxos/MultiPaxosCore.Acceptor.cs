@@ -255,7 +255,7 @@ internal sealed partial class MultiPaxosCore
     private ulong StampFor(long index, ulong ballot) => S.Log.TryTermOf(index, out ulong own) && own > ballot ? own : ballot;
 
     /// <summary>Writes the batch from slot <paramref name="first"/> on, overwriting existing slots and appending the rest.</summary>
-    private void PersistBatch(long first, ulong stamp)
+    protected override void PersistBatch(long first, ulong stamp)
     {
         var entries = _batch.Entries;
         Mutants.Run(Mutant.SlotsAppendedOverVotes, () => ForgetFrom(first));

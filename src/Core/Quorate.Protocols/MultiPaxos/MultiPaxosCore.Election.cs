@@ -296,7 +296,7 @@ internal sealed partial class MultiPaxosCore
 
     // ---- Hints
 
-    private void OnLinkDown(ReplicaId peer)
+    protected override void OnLinkDown(ReplicaId peer)
     {
         if (S.Fetching.From == peer)
             S.Fetching = default;
@@ -321,7 +321,7 @@ internal sealed partial class MultiPaxosCore
 
     // ---- Leadership transfer
 
-    private void ProposeTransfer(in Proposal p)
+    protected override void ProposeTransfer(in Proposal p)
     {
         if (S.Role != Role.Leader)
             _out.Answer(p.Id, AnswerKind.Redirect);
@@ -338,7 +338,7 @@ internal sealed partial class MultiPaxosCore
         }
     }
 
-    private void OnRetire()
+    protected override void OnRetire()
     {
         S.Retiring = true;
         if (S.Role == Role.Leader && !S.Transferring && S.StopAt == 0 && ChooseTarget(ReplicaId.None) is { } target)

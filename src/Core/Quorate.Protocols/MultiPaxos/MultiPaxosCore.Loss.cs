@@ -70,7 +70,7 @@ internal sealed partial class MultiPaxosCore
 
     // ---- Loss accepted by an operator
 
-    private void OnAcceptLoss(AcceptLoss m)
+    protected override void OnAcceptLoss(AcceptLoss m)
     {
         bool hasLeader = !S.Leader.IsNone && !S.LeaderSuspected && S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros;
         string? reason = S.ValidateAcceptedLoss(m.Indexes, hasLeader);

@@ -11,7 +11,7 @@ namespace Quorate.Protocols.MultiPaxos;
 /// </summary>
 internal sealed partial class MultiPaxosCore
 {
-    private void ProposeConfiguration(in Proposal p)
+    protected override void ProposeConfiguration(in Proposal p)
     {
         if (S.Role != Role.Leader)
             _out.Answer(p.Id, AnswerKind.Redirect);

@@ -57,8 +57,7 @@ internal sealed partial class MultiPaxosCore
             StartReadRound();
     }
 
-    /// <summary>Queues, answers or refuses a read. Returns true if the caller must call <see cref="StartReadRound"/>.</summary>
-    private bool QueueRead(in PendingRead read)
+    protected override bool QueueRead(in PendingRead read)
     {
         if (S.Reads.RefuseIfFull(read, _options.MaxPendingReads, _out))
             return false;
@@ -72,8 +71,7 @@ internal sealed partial class MultiPaxosCore
         return false;
     }
 
-    /// <summary>Starts the round that queued reads wait for, unless too many rounds are unconfirmed.</summary>
-    private void StartReadRound()
+    protected override void StartReadRound()
     {
         if (S.Role != Role.Leader || (S.Reads.IsSaturated && !S.SoleVoter))
             return;
@@ -84,16 +82,7 @@ internal sealed partial class MultiPaxosCore
             Broadcast();
     }
 
-    private void OnReadIndex(Sender from, ReadIndex m)
-    {
-        var read = PendingRead.Remote(from.Id, m.Run, m.Token);
-        if (S.Role != Role.Leader)
-            S.Reads.Refuse(read, _out);
-        else if (QueueRead(read))
-            StartReadRound();
-    }
-
-    private void ForwardRead(long proposal)
+    protected override void ForwardRead(long proposal)
     {
         var result = S.Reads.Forward(
             proposal,

@@ -10,20 +10,14 @@ internal sealed partial class MultiPaxosCore
 {
     // ---- Proposals
 
-    private void ProposeCommand(in Proposal p, ref int room)
+    protected override bool TryAppendCommand(in Proposal p)
     {
-        if (S.Role != Role.Leader)
-            _out.Answer(p.Id, AnswerKind.Redirect);
-        else if (p.Payload.Length > _options.MaxEntryBytes)
-            _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
-        else if (room < p.Payload.Length || room == 0 || S.StopAt > 0)
-            _out.Answer(p.Id, AnswerKind.Busy);
-        else
-        {
-            room -= p.Payload.Length;
-            _batch.Add(new Entry(EntryKind.Command, p.Payload));
-            S.LastProposed++;
-        }
+        if (_capacity < p.Payload.Length || _capacity == 0 || S.StopAt > 0)
+            return false;
+        _capacity -= p.Payload.Length;
+        _batch.Add(new Entry(EntryKind.Command, p.Payload));
+        S.LastProposed++;
+        return true;
     }
 
     // ---- Leading
@@ -92,8 +86,7 @@ internal sealed partial class MultiPaxosCore
         }
     }
 
-    /// <summary>Sends pending entries to every peer, and a heartbeat to each peer that has not been sent the latest round.</summary>
-    private void Broadcast()
+    protected override void Broadcast()
     {
         foreach (var p in S.Peers)
         {
@@ -182,7 +175,7 @@ internal sealed partial class MultiPaxosCore
             StopStreaming(p);
     }
 
-    private void OnUndelivered(ReplicaId to)
+    protected override void OnUndelivered(ReplicaId to)
     {
         if (S.Fetching.From == to)
             S.Fetching = default;
@@ -268,8 +261,7 @@ internal sealed partial class MultiPaxosCore
         return S.Log.LastOfTermAt(slot);
     }
 
-    /// <summary>Pauses or resumes a peer whose entries must be read from disk. The round and commit position do not wait.</summary>
-    private void OnDelayed(Delayed m)
+    protected override void OnDelayed(Delayed m)
     {
         if (S.Role != Role.Leader || S.Peer(m.To) is not { } p || p.Delayed == m.Waits)
             return;
@@ -280,7 +272,7 @@ internal sealed partial class MultiPaxosCore
             SendEntries(p);
     }
 
-    private void OnLinkUp(LinkUp m)
+    protected override void OnLinkUp(LinkUp m)
     {
         if (S.Role != Role.Leader || S.Peer(m.Peer) is not { } p || p.Directory != m.Directory || !TrackRun(p, m.Run))
             return;

@@ -10,7 +10,7 @@ internal sealed partial class MultiPaxosCore
 {
     // ---- Compaction
 
-    private void OnSnapshotStored(SnapshotStored m)
+    protected override void OnSnapshotStored(SnapshotStored m)
     {
         var snapshot = m.Snapshot;
         if (S.IsSuperseded(snapshot) || S.BaseLost)
@@ -90,7 +90,7 @@ internal sealed partial class MultiPaxosCore
     }
 
     /// <summary>Reports a failed installation. Otherwise the leader would keep waiting, and this replica would stay behind.</summary>
-    private void OnReceiveFailed(ReceiveFailed m)
+    protected override void OnReceiveFailed(ReceiveFailed m)
     {
         _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
         if (S.Fetching.From == m.From)

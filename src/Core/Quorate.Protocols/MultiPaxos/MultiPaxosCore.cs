@@ -7,20 +7,19 @@ namespace Quorate.Protocols.MultiPaxos;
 /// The Multi-Paxos state machine. This file handles the inputs; the other parts cover elections, phase 1, the acceptor, replication, reads,
 /// membership, snapshots and damaged entries. See multi-paxos.md for an overview.
 /// </summary>
-internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProtocolCore
+internal sealed partial class MultiPaxosCore(MultiPaxosOptions options)
+    : LeaderLogCore<MultiPaxosState, MultiPaxosOptions>(options),
+        IProtocolCore
 {
-    private readonly MultiPaxosOptions _options = options;
-    private MultiPaxosState S = new();
     private MultiPaxosShadow _shadow = new();
-    private Outbox _out = null!; // the current step's outbox
-    private readonly EntryBatch _batch = new();
-
-    public MultiPaxosOptions Options => _options;
-
-    /// <summary>Gets the state for invariant checks, tests and the simulator. Callers must not modify it.</summary>
-    public MultiPaxosState State => S;
+    private int _capacity; // the bytes that the current batch of proposals may still add
 
     public ClusterConfiguration Configuration => S.Configuration;
+
+    protected override bool Leads => S.Role == Role.Leader;
+    protected override ulong Term => S.Promised.Term;
+    protected override long CommitIndex => S.Chosen;
+    protected override long LastProposed => S.LastProposed;
 
     public IProtocolCore Fork() => new MultiPaxosCore(_options) { S = S.Copy(), _shadow = _shadow.Copy() };
 
@@ -93,7 +92,7 @@ internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProto
                 OnHandOver(from, m);
                 break;
             case ReadIndex m:
-                OnReadIndex(from, m);
+                OnReadRequest(from, m);
                 break;
             case ReadIndexReply m:
                 OnReadIndexReply(m);
@@ -104,52 +103,15 @@ internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProto
         }
     }
 
-    public void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
+    public override void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
     {
-        Enter(now, outbox);
-        long first = S.LastProposed + 1;
-        int room = MayPropose();
-        bool reads = false;
-        foreach (ref readonly var p in proposals)
-        {
-            switch (p.Kind)
-            {
-                case ProposalKind.Command:
-                    ProposeCommand(p, ref room);
-                    break;
-                case ProposalKind.Configuration:
-                    ProposeConfiguration(p);
-                    break;
-                case ProposalKind.Read when S.Role == Role.Leader:
-                    reads |= QueueRead(PendingRead.Local(p.Id));
-                    break;
-                case ProposalKind.Read:
-                    ForwardRead(p.Id);
-                    break;
-                case ProposalKind.Transfer:
-                    ProposeTransfer(p);
-                    break;
-                default:
-                    _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal");
-                    break;
-            }
-        }
-        bool proposed = S.Role == Role.Leader && S.LastProposed >= first;
-        if (proposed)
-            PersistBatch(first, S.Promised.Term);
-        if (reads)
-            StartReadRound();
-        if (proposed)
-            Broadcast();
+        _capacity = MayPropose();
+        base.Propose(now, proposals, outbox);
     }
 
-    public void Durable(Instant now, Ticket upTo, Outbox outbox)
+    protected override void OnDurable()
     {
-        Enter(now, outbox);
-        if (upTo <= S.Durable)
-            return;
-        S.Durable = upTo;
-        S.Spans.RemoveDurable(upTo);
+        S.Spans.RemoveDurable(S.Durable);
         S.AnswerAcceptedLoss(_out);
         if (S.Role == Role.Candidate)
             LeadIfPromised();
@@ -213,58 +175,6 @@ internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProto
     }
 
     // ---- Common input handling
-
-    private void Enter(Instant now, Outbox outbox)
-    {
-        _out = outbox;
-        S.Advance(now, _options.MaxCountedGapMicros);
-    }
-
-    private void OnHost(HostMessage message)
-    {
-        switch (message)
-        {
-            case LinkUp m:
-                OnLinkUp(m);
-                break;
-            case LinkDown m:
-                OnLinkDown(m.Peer);
-                break;
-            case Undelivered m:
-                OnUndelivered(m.To);
-                break;
-            case Delayed m:
-                OnDelayed(m);
-                break;
-            case Applied m:
-                S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Chosen));
-                break;
-            case SnapshotStored m:
-                OnSnapshotStored(m);
-                break;
-            case SnapshotFailed:
-                _out.Log("snapshot failed: the log stays");
-                break;
-            case ReceiveFailed m:
-                OnReceiveFailed(m);
-                break;
-            case LogSpace m:
-                S.LogSpaceLow = m.Low;
-                break;
-            case Answered m:
-                S.AnsweredUpTo = m.UpToMicros;
-                break;
-            case AcceptLoss m:
-                OnAcceptLoss(m);
-                break;
-            case Retire:
-                OnRetire();
-                break;
-            default:
-                _out.Log("host message dropped");
-                break;
-        }
-    }
 
     /// <summary>Promises to accept nothing below this ballot, whichever message carried it (paxos.md, bug 3).</summary>
     private void PromiseTo(Ballot ballot)

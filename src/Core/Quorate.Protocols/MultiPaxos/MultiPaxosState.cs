@@ -71,8 +71,6 @@ internal sealed class MultiPaxosState() : ConsensusState(new MultiPaxosReads())
     /// <summary>The last position acknowledged to the current leader.</summary>
     public long AckedUpTo;
 
-    public bool LogSpaceLow;
-
     // Candidate state.
 
     public List<Answer> Answers = [];

@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.PrimaryBackup;
 
 /// <summary>
@@ -59,7 +61,7 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
         ProtocolMessage? message = (Kind)r.Byte() switch
         {
             Kind.ViewNews => new ViewNews(Payload.Of(r.Sized().ToArray())),
-            Kind.Append => ReadAppend(ref r, chunks),
+            Kind.Append => Append.Read(ref r, _run, chunks),
             Kind.AppendReply => ReadReply(ref r),
             Kind.InstallSnapshot => ReadInstall(ref r, body),
             Kind.ReadIndex => new ReadIndex(r.UInt64(), r.Int64()),
@@ -73,31 +75,6 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
     {
         w.Byte((byte)kind);
         w.UInt64(term);
-    }
-
-    private Append? ReadAppend(ref ByteReader r, PayloadChunks chunks)
-    {
-        ulong term = r.UInt64();
-        long prevIndex = r.Int64();
-        ulong prevTerm = r.UInt64();
-        long commit = r.Int64();
-        long round = r.Int64();
-        long proven = r.Int64();
-        ulong provenRun = r.UInt64();
-        if (r.Failed || prevIndex < 0 || !_run.TryRead(ref r, prevTerm, term, chunks, out var entries))
-            return null;
-        return new Append
-        {
-            Term = term,
-            PrevIndex = prevIndex,
-            PrevTerm = prevTerm,
-            Last = prevIndex + entries.Length,
-            Commit = commit,
-            Round = round,
-            ProvenMicros = proven,
-            ProvenRun = provenRun,
-            Entries = entries,
-        };
     }
 
     private static void WriteReply(ByteWriter w, AppendReply m)

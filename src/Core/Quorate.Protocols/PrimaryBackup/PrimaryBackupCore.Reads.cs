@@ -62,8 +62,7 @@ internal sealed partial class PrimaryBackupCore
             StartReadRound();
     }
 
-    /// <summary>Queues, answers or refuses a read. Returns true if the caller must call <see cref="StartReadRound"/>.</summary>
-    private bool QueueRead(in PendingRead read)
+    protected override bool QueueRead(in PendingRead read)
     {
         if (S.Reads.RefuseIfFull(read, S.IsResigning ? 0 : _options.MaxPendingReads, _out))
             return false; // a resigning primary takes none
@@ -78,8 +77,7 @@ internal sealed partial class PrimaryBackupCore
         return false;
     }
 
-    /// <summary>Starts the round that queued reads wait for, unless too many rounds are unconfirmed.</summary>
-    private void StartReadRound()
+    protected override void StartReadRound()
     {
         if (!S.IsPrimary || S.Reads.IsSaturated)
             return;
@@ -88,16 +86,7 @@ internal sealed partial class PrimaryBackupCore
         ConfirmRounds();
     }
 
-    private void OnReadIndex(Sender from, ReadIndex m)
-    {
-        var read = PendingRead.Remote(from.Id, m.Run, m.Token);
-        if (!S.IsPrimary)
-            S.Reads.Refuse(read, _out);
-        else if (QueueRead(read))
-            StartReadRound();
-    }
-
-    private void ForwardRead(long proposal)
+    protected override void ForwardRead(long proposal)
     {
         bool known = S.Role != ReplicaRole.Unregistered && S.View.Primary.Id != S.Self.Id;
         S.Reads.Forward(proposal, known ? S.View.Primary.Id : ReplicaId.None, S.Self.Run, _options.MaxPendingReads, _out);

@@ -7,26 +7,13 @@ internal sealed partial class PrimaryBackupCore
 {
     // ---- The local log
 
-    private void ProposeCommand(in Proposal p)
+    protected override bool TryAppendCommand(in Proposal p)
     {
-        if (!S.IsPrimary)
-            _out.Answer(p.Id, AnswerKind.Redirect);
-        else if (p.Payload.Length > _options.MaxEntryBytes)
-            _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
-        else if (!S.HandoverTarget.IsNone || MayPropose() < p.Payload.Length)
-            _out.Answer(p.Id, AnswerKind.Busy);
-        else
-            AppendEntry(new Entry(EntryKind.Command, p.Payload));
+        if (!S.HandoverTarget.IsNone || MayPropose() < p.Payload.Length)
+            return false;
+        AppendEntry(new Entry(EntryKind.Command, p.Payload));
+        return true;
     }
-
-    /// <summary>Adds an entry to the log map and the batch. <see cref="PersistBatch"/> must follow in the same step.</summary>
-    private void AppendEntry(in Entry entry)
-    {
-        _batch.Add(entry);
-        S.Log.Append(S.Term, entry.Payload.Length);
-    }
-
-    private void PersistBatch(long first, ulong term) => S.Spans.Add(_batch.PersistAppend(first, term, _out));
 
     // ---- Sending, in parallel with the local disk write
 
@@ -39,8 +26,7 @@ internal sealed partial class PrimaryBackupCore
         ConfirmRounds(); // needed when no other replica could take over
     }
 
-    /// <summary>Sends pending entries to every peer, and a heartbeat to each peer that has not been sent the latest round.</summary>
-    private void Broadcast()
+    protected override void Broadcast()
     {
         foreach (var p in S.Peers)
         {
@@ -98,14 +84,13 @@ internal sealed partial class PrimaryBackupCore
     }
 
     /// <summary>Handles an undelivered message or a link reset. The next heartbeat probes the peer.</summary>
-    private void StopReplicating(ReplicaId peer)
+    protected override void OnUndelivered(ReplicaId peer)
     {
         if (S.IsPrimary && S.Peer(peer) is { } p)
             p.ProbeAfterLoss(S.Log);
     }
 
-    /// <summary>Pauses or resumes a peer whose entries the host must read from disk. Heartbeats continue meanwhile (DESIGN §4).</summary>
-    private void OnDelayed(Delayed m)
+    protected override void OnDelayed(Delayed m)
     {
         if (!S.IsPrimary || S.Peer(m.To) is not { } p || p.Delayed == m.Waits)
             return;
@@ -116,18 +101,18 @@ internal sealed partial class PrimaryBackupCore
             SendEntries(p);
     }
 
-    private void OnLinkUp(LinkUp m)
+    protected override void OnLinkUp(LinkUp m)
     {
         if (!S.IsPrimary || S.Peer(m.Peer) is not { } p)
             return;
-        StopReplicating(m.Peer);
+        OnUndelivered(m.Peer);
         SendView(m.Peer);
         SendHeartbeat(p);
     }
 
-    private void OnLinkDown(ReplicaId peer)
+    protected override void OnLinkDown(ReplicaId peer)
     {
-        StopReplicating(peer);
+        OnUndelivered(peer);
         if (S.Role != ReplicaRole.Backup || peer != S.View.Primary.Id)
             return;
         S.PrimaryContactAt = S.CountedNow - _options.SilenceMicros; // only a hint: the root needs more than one report

@@ -10,7 +10,7 @@ internal sealed partial class PrimaryBackupCore
 {
     // ---- Compaction
 
-    private void OnSnapshotStored(SnapshotStored m)
+    protected override void OnSnapshotStored(SnapshotStored m)
     {
         var snapshot = m.Snapshot;
         if (S.IsSuperseded(snapshot) || S.NeedsState)
@@ -67,7 +67,7 @@ internal sealed partial class PrimaryBackupCore
         _out.Send(from.Id, NewReply(AppendResult.Holds, 0, match), gate);
     }
 
-    private void OnReceiveFailed(ReceiveFailed m)
+    protected override void OnReceiveFailed(ReceiveFailed m)
     {
         _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
         if (S.Role is ReplicaRole.Learner or ReplicaRole.Backup && S.View.Primary.Id == m.From)

@@ -99,7 +99,7 @@ internal sealed partial class PrimaryBackupCore
 
     // ---- Leadership transfer
 
-    private void ProposeHandover(in Proposal p)
+    protected override void ProposeTransfer(in Proposal p)
     {
         if (!S.IsPrimary)
             _out.Answer(p.Id, AnswerKind.Redirect);
@@ -119,7 +119,7 @@ internal sealed partial class PrimaryBackupCore
         }
     }
 
-    private void OnRetire()
+    protected override void OnRetire()
     {
         S.Retiring = true;
         if (S.IsPrimary && S.HandoverTarget.IsNone && ChooseTarget(ReplicaId.None) is { } target)

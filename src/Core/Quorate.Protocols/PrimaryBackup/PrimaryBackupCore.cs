@@ -6,22 +6,19 @@ namespace Quorate.Protocols.PrimaryBackup;
 /// The primary-backup state machine. This file handles the inputs and recovery; the other parts cover views, takeover, replication, the
 /// in-sync set, reads and snapshots. Section numbers refer to primary-backup.md, which also gives an overview.
 /// </summary>
-internal sealed partial class PrimaryBackupCore(PrimaryBackupOptions options) : IProtocolCore
+internal sealed partial class PrimaryBackupCore(PrimaryBackupOptions options)
+    : LeaderLogCore<PrimaryBackupState, PrimaryBackupOptions>(options),
+        IProtocolCore
 {
-    private readonly PrimaryBackupOptions _options = options;
-    private PrimaryBackupState S = new();
     private PrimaryBackupShadow _shadow = new();
     private ClusterConfiguration _initialConfiguration = ClusterConfiguration.None; // supplies addresses; the view defines membership
-    private Outbox _out = null!; // the current step's outbox
-    private readonly EntryBatch _batch = new();
-
-    public PrimaryBackupOptions Options => _options;
-
-    /// <summary>Gets the state for invariant checks, tests and the simulator. Callers must not modify it.</summary>
-    public PrimaryBackupState State => S;
 
     /// <summary>Gets the view as a configuration for the host, in which the in-sync replicas are voters.</summary>
     public ClusterConfiguration Configuration { get; private set; } = ClusterConfiguration.None;
+
+    protected override bool Leads => S.IsPrimary;
+    protected override ulong Term => S.Term;
+    protected override long CommitIndex => S.Commit;
 
     public IProtocolCore Fork() =>
         new PrimaryBackupCore(_options)
@@ -61,6 +58,11 @@ internal sealed partial class PrimaryBackupCore(PrimaryBackupOptions options) : 
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
     {
         Enter(now, outbox);
+        if (message is Told told)
+        {
+            OnView(told.Decision);
+            return;
+        }
         if (message is HostMessage host)
         {
             OnHost(host);
@@ -87,7 +89,7 @@ internal sealed partial class PrimaryBackupCore(PrimaryBackupOptions options) : 
                 OnInstallSnapshot(from, m);
                 break;
             case ReadIndex m:
-                OnReadIndex(from, m);
+                OnReadRequest(from, m);
                 break;
             case ReadIndexReply m:
                 OnReadIndexReply(m);
@@ -98,51 +100,19 @@ internal sealed partial class PrimaryBackupCore(PrimaryBackupOptions options) : 
         }
     }
 
-    public void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
-    {
-        Enter(now, outbox);
-        long first = S.Log.Last + 1;
-        bool reads = false;
-        foreach (ref readonly var p in proposals)
-        {
-            switch (p.Kind)
-            {
-                case ProposalKind.Command:
-                    ProposeCommand(p);
-                    break;
-                case ProposalKind.Read when S.IsPrimary:
-                    reads |= QueueRead(PendingRead.Local(p.Id));
-                    break;
-                case ProposalKind.Read:
-                    ForwardRead(p.Id);
-                    break;
-                case ProposalKind.Transfer:
-                    ProposeHandover(p);
-                    break;
-                case ProposalKind.Configuration:
-                    _out.Answer(p.Id, AnswerKind.Refused, reason: "the catalog assigns the replicas of this group");
-                    break;
-                default:
-                    _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal");
-                    break;
-            }
-        }
-        bool appended = S.Log.Last >= first;
-        if (appended)
-            PersistBatch(first, S.Term);
-        if (reads)
-            StartReadRound();
-        if (appended)
-            Broadcast();
-    }
+    protected override void ProposeConfiguration(in Proposal p) =>
+        _out.Answer(p.Id, AnswerKind.Refused, reason: "the catalog assigns the replicas of this group");
 
-    public void Durable(Instant now, Ticket upTo, Outbox outbox)
+    protected override void OnAcceptLoss(AcceptLoss m) =>
+        _out.Answer(
+            m.Proposal,
+            AnswerKind.Refused,
+            reason: "a damaged replica leaves the in-sync set by itself; only the catalog can accept a loss"
+        );
+
+    protected override void OnDurable()
     {
-        Enter(now, outbox);
-        if (upTo <= S.Durable)
-            return;
-        S.Durable = upTo;
-        S.Spans.RemoveDurable(upTo);
+        S.Spans.RemoveDurable(S.Durable);
         AdvanceCommit();
     }
 
@@ -203,66 +173,6 @@ internal sealed partial class PrimaryBackupCore(PrimaryBackupOptions options) : 
 
     private int MayPropose() =>
         !S.IsPrimary || !S.HandoverTarget.IsNone ? 0 : _options.ProposalCapacity(S.Log.BytesOf(S.Commit + 1, S.Log.Last));
-
-    // ---- Common input handling
-
-    private void Enter(Instant now, Outbox outbox)
-    {
-        _out = outbox;
-        S.Advance(now, _options.MaxCountedGapMicros);
-    }
-
-    private void OnHost(HostMessage message)
-    {
-        switch (message)
-        {
-            case Told m:
-                OnView(m.Decision);
-                break;
-            case LinkUp m:
-                OnLinkUp(m);
-                break;
-            case LinkDown m:
-                OnLinkDown(m.Peer);
-                break;
-            case Undelivered m:
-                StopReplicating(m.To);
-                break;
-            case Delayed m:
-                OnDelayed(m);
-                break;
-            case Applied m:
-                S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit));
-                break;
-            case SnapshotStored m:
-                OnSnapshotStored(m);
-                break;
-            case SnapshotFailed:
-                _out.Log("snapshot failed: the log stays");
-                break;
-            case ReceiveFailed m:
-                OnReceiveFailed(m);
-                break;
-            case LogSpace:
-                break; // the host refuses new writes
-            case Answered m:
-                S.AnsweredUpTo = m.UpToMicros;
-                break;
-            case AcceptLoss m:
-                _out.Answer(
-                    m.Proposal,
-                    AnswerKind.Refused,
-                    reason: "a damaged replica leaves the in-sync set by itself; only the catalog can accept a loss"
-                );
-                break;
-            case Retire:
-                OnRetire();
-                break;
-            default:
-                _out.Log("host message dropped");
-                break;
-        }
-    }
 
     // ---- Recovery (§6.3)
 

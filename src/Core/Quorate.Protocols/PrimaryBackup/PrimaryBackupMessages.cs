@@ -11,9 +11,6 @@ internal sealed class ViewNews(Payload row) : PrimaryBackupMessage
     public Payload Row { get; } = row;
 }
 
-/// <summary>The primary's Append (§4.1). Echoing its round confirms reads and grants a lease from the start of the round.</summary>
-internal sealed class Append : AppendMessage;
-
 /// <summary>The outcome that an <see cref="AppendReply"/> reports.</summary>
 internal enum AppendResult : byte
 {

@@ -1,3 +1,5 @@
+using Quorate.Protocols.Leading;
+
 namespace Quorate.Protocols.Raft;
 
 /// <summary>
@@ -98,7 +100,7 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
             Kind.PreVoteReply => new PreVoteReply(r.UInt64(), r.Bool()),
             Kind.RequestVote => new RequestVote(r.UInt64(), r.Int64(), ReadVoteRequestEnd(ref r, out bool transfer), transfer),
             Kind.VoteReply => new VoteReply(r.UInt64(), r.Bool()),
-            Kind.Append => ReadAppend(ref r, chunks),
+            Kind.Append => Append.Read(ref r, _run, chunks),
             Kind.AppendReply => ReadAppendReply(ref r),
             Kind.InstallSnapshot => ReadInstall(ref r, body),
             Kind.InstallReply => new InstallReply(r.UInt64(), r.Int64(), r.UInt64(), r.Int64(), r.Bool()),
@@ -137,31 +139,6 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
     {
         Begin(w, kind, term);
         w.Bool(granted);
-    }
-
-    private Append? ReadAppend(ref ByteReader r, PayloadChunks chunks)
-    {
-        ulong term = r.UInt64();
-        long prevIndex = r.Int64();
-        ulong prevTerm = r.UInt64();
-        long commit = r.Int64();
-        long round = r.Int64();
-        long proven = r.Int64();
-        ulong provenRun = r.UInt64();
-        if (r.Failed || prevIndex < 0 || !_run.TryRead(ref r, prevTerm, term, chunks, out var entries))
-            return null;
-        return new Append
-        {
-            Term = term,
-            PrevIndex = prevIndex,
-            PrevTerm = prevTerm,
-            Last = prevIndex + entries.Length,
-            Commit = commit,
-            Round = round,
-            ProvenMicros = proven,
-            ProvenRun = provenRun,
-            Entries = entries,
-        };
     }
 
     private static void WriteAppendReply(ByteWriter w, AppendReply m)

@@ -377,9 +377,9 @@ internal sealed partial class RaftCore
 
     // ---- Hints (raft.md §16.3)
 
-    private void OnLinkDown(ReplicaId peer)
+    protected override void OnLinkDown(ReplicaId peer)
     {
-        StopReplicating(peer);
+        OnUndelivered(peer);
         if (S.Role != Role.Follower || peer != S.Leader)
             return;
 
@@ -396,7 +396,7 @@ internal sealed partial class RaftCore
 
     // ---- Transfer (T §3.10)
 
-    private void ProposeTransfer(in Proposal p)
+    protected override void ProposeTransfer(in Proposal p)
     {
         if (S.Role != Role.Leader)
             _out.Answer(p.Id, AnswerKind.Redirect);
@@ -413,7 +413,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    private void OnRetire()
+    protected override void OnRetire()
     {
         Rules.Reached(Rule.Retired);
         S.Retiring = true;

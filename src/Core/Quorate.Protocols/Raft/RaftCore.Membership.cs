@@ -8,7 +8,7 @@ namespace Quorate.Protocols.Raft;
 /// </summary>
 internal sealed partial class RaftCore
 {
-    private void ProposeConfiguration(in Proposal p)
+    protected override void ProposeConfiguration(in Proposal p)
     {
         if (S.Role != Role.Leader)
         {

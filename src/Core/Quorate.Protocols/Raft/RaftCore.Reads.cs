@@ -30,8 +30,7 @@ internal sealed partial class RaftCore
             StartReadRound();
     }
 
-    /// <summary>Queues or refuses a read. Returns true if the caller must call <see cref="StartReadRound"/>.</summary>
-    private bool QueueRead(in PendingRead read)
+    protected override bool QueueRead(in PendingRead read)
     {
         if (S.Reads.RefuseIfFull(read, _options.MaxPendingReads, _out))
             return false;
@@ -41,8 +40,7 @@ internal sealed partial class RaftCore
         return S.Reads.Enqueue(read, open, S.Commit);
     }
 
-    /// <summary>Starts the round that queued reads wait for, unless too many rounds are unconfirmed.</summary>
-    private void StartReadRound()
+    protected override void StartReadRound()
     {
         if (S.Role != Role.Leader)
             return;
@@ -60,17 +58,7 @@ internal sealed partial class RaftCore
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros; // the round reached every peer, so it counts as a heartbeat
     }
 
-    private void OnReadIndex(Sender from, ReadIndex m)
-    {
-        var read = PendingRead.Remote(from.Id, m.Run, m.Token);
-        Rules.Reached(Rule.ForwardedReadRefused, S.Role != Role.Leader);
-        if (S.Role != Role.Leader)
-            S.Reads.Refuse(read, _out);
-        else if (QueueRead(read))
-            StartReadRound();
-    }
-
-    private void ForwardRead(long proposal)
+    protected override void ForwardRead(long proposal)
     {
         var result = S.Reads.Forward(proposal, S.LeaderSuspected ? ReplicaId.None : S.Leader, S.Run, _options.MaxPendingReads, _out);
         Rules.Reached(Rule.ReadRefusedWithoutLeader, result == ForwardResult.Refused);

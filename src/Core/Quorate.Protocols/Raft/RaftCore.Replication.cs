@@ -8,26 +8,13 @@ internal sealed partial class RaftCore
 {
     // ---- The local log
 
-    private void ProposeCommand(in Proposal p)
+    protected override bool TryAppendCommand(in Proposal p)
     {
-        if (S.Role != Role.Leader)
-            _out.Answer(p.Id, AnswerKind.Redirect);
-        else if (p.Payload.Length > _options.MaxEntryBytes)
-            _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
-        else if (MayPropose() < p.Payload.Length || S.Transferring)
-            _out.Answer(p.Id, AnswerKind.Busy);
-        else
-            AppendEntry(new Entry(EntryKind.Command, p.Payload));
+        if (MayPropose() < p.Payload.Length || S.Transferring)
+            return false;
+        AppendEntry(new Entry(EntryKind.Command, p.Payload));
+        return true;
     }
-
-    /// <summary>Adds an entry to the log map and the batch. <see cref="PersistBatch"/> must follow in the same step.</summary>
-    private void AppendEntry(in Entry entry)
-    {
-        _batch.Add(entry);
-        S.Log.Append(S.Term, entry.Payload.Length);
-    }
-
-    private void PersistBatch(long first, ulong term) => S.Spans.Add(_batch.PersistAppend(first, term, _out));
 
     // ---- Leader: sending, in parallel with the local disk write (T §10.2.1)
 
@@ -39,8 +26,7 @@ internal sealed partial class RaftCore
             SendHeartbeat(p);
     }
 
-    /// <summary>Sends pending entries to every peer, and a heartbeat to each peer that has not been sent the latest round.</summary>
-    private void Broadcast()
+    protected override void Broadcast()
     {
         foreach (var p in S.Peers)
         {
@@ -107,14 +93,13 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>Handles an undelivered message or a link reset. The next heartbeat probes the peer.</summary>
-    private void StopReplicating(ReplicaId peer)
+    protected override void OnUndelivered(ReplicaId peer)
     {
         if (S.Role == Role.Leader && S.Peer(peer) is { } p)
             p.ProbeAfterLoss(S.Log);
     }
 
-    /// <summary>Pauses or resumes a peer whose entries must be read from disk. The round and commit position do not wait.</summary>
-    private void OnDelayed(Delayed m)
+    protected override void OnDelayed(Delayed m)
     {
         if (S.Role != Role.Leader || S.Peer(m.To) is not { } p || p.Delayed == m.Waits)
             return;
@@ -126,7 +111,7 @@ internal sealed partial class RaftCore
             SendEntries(p);
     }
 
-    private void OnLinkUp(LinkUp m)
+    protected override void OnLinkUp(LinkUp m)
     {
         if (S.Role != Role.Leader || S.Peer(m.Peer) is not { } p)
             return;

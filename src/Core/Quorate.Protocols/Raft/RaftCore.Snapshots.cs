@@ -10,7 +10,7 @@ internal sealed partial class RaftCore
 {
     // ---- Compaction
 
-    private void OnSnapshotStored(SnapshotStored m)
+    protected override void OnSnapshotStored(SnapshotStored m)
     {
         var snapshot = m.Snapshot;
         if (S.IsSuperseded(snapshot) || S.BaseLost)
@@ -101,7 +101,7 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>Reports a failed installation as a match index below the snapshot's, so the leader stops waiting (raft.md §11.7).</summary>
-    private void OnReceiveFailed(ReceiveFailed m)
+    protected override void OnReceiveFailed(ReceiveFailed m)
     {
         Rules.Reached(Rule.SnapshotNotStored);
         _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);

@@ -6,20 +6,15 @@ namespace Quorate.Protocols.Raft;
 /// The Raft state machine. This file handles the inputs and recovery; the other parts cover elections, replication, membership, reads,
 /// snapshots and damaged entries. Comments cite the paper as P and the thesis as T. See raft.md for an overview.
 /// </summary>
-internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
+internal sealed partial class RaftCore(RaftOptions options) : LeaderLogCore<RaftState, RaftOptions>(options), IProtocolCore
 {
-    private readonly RaftOptions _options = options;
-    private RaftState S = new();
     private RaftShadow _shadow = new();
-    private Outbox _out = null!; // the current step's outbox
-    private readonly EntryBatch _batch = new();
-
-    public RaftOptions Options => _options;
-
-    /// <summary>Gets the state for invariant checks, tests and the simulator. Callers must not modify it.</summary>
-    public RaftState State => S;
 
     public ClusterConfiguration Configuration => S.Configuration;
+
+    protected override bool Leads => S.Role == Role.Leader;
+    protected override ulong Term => S.Term;
+    protected override long CommitIndex => S.Commit;
 
     public IProtocolCore Fork() => new RaftCore(_options) { S = S.Copy(), _shadow = _shadow.Copy() };
 
@@ -59,6 +54,10 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
             case AppendReply m:
                 OnAppendReply(from, m);
                 break;
+            case AppliedEarlier m:
+                if (S.Role != Role.Leader && !S.BaseLost && S.Log.Matches(m.Index, m.Term))
+                    DeliverTo(m.Index);
+                break;
             case HostMessage host:
                 OnHost(host);
                 break;
@@ -84,7 +83,8 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
                 OnTimeoutNow(from, m);
                 break;
             case ReadIndex m:
-                OnReadIndex(from, m);
+                Rules.Reached(Rule.ForwardedReadRefused, !Leads);
+                OnReadRequest(from, m);
                 break;
             case ReadIndexReply m:
                 OnReadIndexReply(m);
@@ -101,52 +101,10 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
         }
     }
 
-    public void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
+    protected override void OnDurable()
     {
-        Enter(now, outbox);
-        long first = S.Log.Last + 1;
-        bool reads = false;
-        foreach (ref readonly var p in proposals)
-        {
-            switch (p.Kind)
-            {
-                case ProposalKind.Command:
-                    ProposeCommand(p);
-                    break;
-                case ProposalKind.Configuration:
-                    ProposeConfiguration(p);
-                    break;
-                case ProposalKind.Read when S.Role == Role.Leader:
-                    reads |= QueueRead(PendingRead.Local(p.Id));
-                    break;
-                case ProposalKind.Read:
-                    ForwardRead(p.Id);
-                    break;
-                case ProposalKind.Transfer:
-                    ProposeTransfer(p);
-                    break;
-                default:
-                    _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal");
-                    break;
-            }
-        }
-        bool appended = S.Log.Last >= first;
-        if (appended)
-            PersistBatch(first, S.Term);
-        if (reads)
-            StartReadRound();
-        if (appended)
-            Broadcast();
-    }
-
-    public void Durable(Instant now, Ticket upTo, Outbox outbox)
-    {
-        Enter(now, outbox);
-        if (upTo <= S.Durable)
-            return;
-        S.Durable = upTo;
-        CompleteTruncatedWritesForMutant(upTo);
-        S.Spans.RemoveDurable(upTo);
+        CompleteTruncatedWritesForMutant(S.Durable);
+        S.Spans.RemoveDurable(S.Durable);
         S.AnswerAcceptedLoss(_out);
         if (S.Role == Role.Candidate)
             BecomeLeaderIfElected();
@@ -205,62 +163,6 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
         S.Role != Role.Leader || S.Transferring ? 0 : _options.ProposalCapacity(S.Log.BytesOf(S.Commit + 1, S.Log.Last));
 
     // ---- Common input handling
-
-    private void Enter(Instant now, Outbox outbox)
-    {
-        _out = outbox;
-        S.Advance(now, _options.MaxCountedGapMicros);
-    }
-
-    private void OnHost(HostMessage message)
-    {
-        switch (message)
-        {
-            case LinkUp m:
-                OnLinkUp(m);
-                break;
-            case LinkDown m:
-                OnLinkDown(m.Peer);
-                break;
-            case Undelivered m:
-                StopReplicating(m.To);
-                break;
-            case Delayed m:
-                OnDelayed(m);
-                break;
-            case AppliedEarlier m:
-                if (S.Role != Role.Leader && !S.BaseLost && S.Log.Matches(m.Index, m.Term))
-                    DeliverTo(m.Index);
-                break;
-            case Applied m:
-                S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit));
-                break;
-            case SnapshotStored m:
-                OnSnapshotStored(m);
-                break;
-            case SnapshotFailed:
-                _out.Log("snapshot failed: the log stays");
-                break;
-            case ReceiveFailed m:
-                OnReceiveFailed(m);
-                break;
-            case LogSpace m:
-                S.LogSpaceLow = m.Low;
-                break;
-            case Answered m:
-                S.AnsweredUpTo = m.UpToMicros;
-                break;
-            case AcceptLoss m:
-                OnAcceptLoss(m);
-                break;
-            case Retire:
-                OnRetire();
-                break;
-            default:
-                _out.Log("host message dropped");
-                break;
-        }
-    }
 
     /// <summary>Becomes a follower without a leader if the term is higher than the current one (P §5.1).</summary>
     private bool AdoptIfHigher(ulong term)

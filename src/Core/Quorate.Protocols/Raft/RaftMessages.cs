@@ -41,9 +41,6 @@ internal sealed class VoteReply(ulong term, bool granted) : RaftMessage
     public bool Granted { get; } = granted;
 }
 
-/// <summary>AppendEntries (P §5.3).</summary>
-internal sealed class Append : AppendMessage;
-
 /// <summary>
 /// Answers an Append. On success, the log matches the leader's and is durable up to <see cref="Match"/>. On failure, the entry at
 /// <see cref="RejectedPrev"/> differs or is missing, the hint says where to continue (raft.md §5.4), and Match is the durable commit index.

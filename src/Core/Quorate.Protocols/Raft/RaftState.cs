@@ -55,8 +55,6 @@ internal sealed class RaftState() : ConsensusState(new RaftReads())
     /// <summary>The last position acknowledged to the current leader.</summary>
     public long AckedMatch;
 
-    public bool LogSpaceLow;
-
     // Leader state, rebuilt after each election.
 
     /// <summary>

@@ -72,7 +72,7 @@ internal sealed partial class TotemCodec
         int count = r.Count(MinEntryBytes);
         if (r.Failed || prev < 0 || decided < 0 || (!matches && count > 0))
             return null;
-        var entries = EntryBuffer(count);
+        var entries = _entries.Take(count);
         ulong term = prevTerm;
         for (int i = 0; i < count; i++)
         {
@@ -103,17 +103,6 @@ internal sealed partial class TotemCodec
             SnapshotComes = (flags & 2) != 0,
             Entries = entries.AsMemory(0, count),
         };
-    }
-
-    /// <summary>Returns the entry buffer, with leftovers of the previous message cleared so that their chunks can be freed.</summary>
-    private TermedEntry[] EntryBuffer(int count)
-    {
-        if (_entries.Length < count)
-            _entries = new TermedEntry[Math.Max(count, _entries.Length * 2)];
-        else if (_used > count)
-            Array.Clear(_entries, count, _used - count);
-        _used = count;
-        return _entries;
     }
 
     private static void WriteSnapshot(ByteWriter w, SupplySnapshot m)

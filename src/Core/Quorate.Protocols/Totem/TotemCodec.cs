@@ -14,8 +14,7 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
     private const int MinEntryBytes = 9;
     private const int MinMemberInfoBytes = 2;
     private const byte NewTerm = 0x80;
-    private TermedEntry[] _entries = [];
-    private int _used;
+    private readonly DecodedEntries<TermedEntry> _entries = new();
 
     /// <summary>The message kinds of the wire format.</summary>
     private enum Kind : byte

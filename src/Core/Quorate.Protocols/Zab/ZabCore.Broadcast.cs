@@ -7,43 +7,23 @@ internal sealed partial class ZabCore
 {
     // ---- The local log
 
-    private void ProposeCommand(in Proposal p)
+    protected override bool TryAppendCommand(in Proposal p)
     {
-#if MUTANTS
-        if (Mutants.On(Mutant.ZabProposesEarly) && S.Role == Role.Leader)
-        {
-            AppendEntry(new Entry(EntryKind.Command, p.Payload));
-            return;
-        }
-#endif
-        if (S.Role != Role.Leader)
-            _out.Answer(p.Id, AnswerKind.Redirect);
-        else if (p.Payload.Length > _options.MaxEntryBytes)
-            _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
-        else if (ProposalCapacity() < p.Payload.Length)
-            _out.Answer(p.Id, AnswerKind.Busy);
-        else
-        {
-            // L6: zxids have no gaps. An entry that takes no zxid keeps the previous one (zab.md §9 H1).
-            if (p.Counts)
-                S.Counter++;
-            AppendEntry(new Entry(EntryKind.Command, p.Payload));
-        }
-    }
+        bool isEarly = false;
+        Mutants.Swap(Mutant.ZabProposesEarly, ref isEarly, true);
+        if (ProposalCapacity() < p.Payload.Length && !isEarly)
+            return false;
 
-    /// <summary>Adds an entry to the log map and the batch. <see cref="PersistBatch"/> must follow in the same step.</summary>
-    private void AppendEntry(in Entry entry)
-    {
-        _batch.Add(entry);
-        S.Log.Append(S.Accepted, entry.Payload.Length);
+        // L6: zxids have no gaps. An entry that takes no zxid keeps the previous one (zab.md §9 H1).
+        if (p.Counts && !isEarly)
+            S.Counter++;
+        AppendEntry(new Entry(EntryKind.Command, p.Payload));
+        return true;
     }
-
-    private void PersistBatch(long first, ulong epoch) => S.Spans.Add(_batch.PersistAppend(first, epoch, _out));
 
     // ---- Sending, in parallel with the local disk write (zab.md §1.7)
 
-    /// <summary>Sends pending entries to every peer, and a heartbeat to each peer that has not been sent the latest round.</summary>
-    private void Broadcast()
+    protected override void Broadcast()
     {
         foreach (var p in S.Learners)
         {
@@ -134,7 +114,7 @@ internal sealed partial class ZabCore
         );
     }
 
-    private void Rewind(ReplicaId peer)
+    protected override void OnUndelivered(ReplicaId peer)
     {
         if (S.Learner(peer) is { } p)
             Rewind(p);
@@ -154,8 +134,7 @@ internal sealed partial class ZabCore
         p.Next = Math.Max(p.Match, p.Begin) + 1;
     }
 
-    /// <summary>Pauses or resumes a peer whose entries must be read from disk. The round and commit position do not wait.</summary>
-    private void OnDelayed(Delayed m)
+    protected override void OnDelayed(Delayed m)
     {
         if (S.Role != Role.Leader || S.Learner(m.To) is not { } p || p.Delayed == m.Waits)
             return;

@@ -505,9 +505,9 @@ internal sealed partial class ZabCore
 
     // ---- Link changes, which are only hints
 
-    private void OnLinkDown(ReplicaId peer)
+    protected override void OnLinkDown(ReplicaId peer)
     {
-        Rewind(peer);
+        OnUndelivered(peer);
         if (S.Role != Role.Follower || peer != S.Leader)
             return;
         Rules.Reached(Rule.ZabLinkHinted);
@@ -519,7 +519,7 @@ internal sealed partial class ZabCore
         StartLooking("the link to its leader was reset");
     }
 
-    private void OnLinkUp(LinkUp m)
+    protected override void OnLinkUp(LinkUp m)
     {
         if (S.SuspectedLeader == m.Peer)
             S.SuspectedLeader = ReplicaId.None;

@@ -113,7 +113,7 @@ internal sealed partial class ZabCore
 
     // ---- Loss accepted by an operator
 
-    private void OnAcceptLoss(AcceptLoss m)
+    protected override void OnAcceptLoss(AcceptLoss m)
     {
         bool hasLeader = S.FollowsElected && S.CountedNow < S.SilenceDeadline;
         string? reason = S.AcceptedLoss != 0 ? "another loss is being accepted" : S.ValidateAcceptedLoss(m.Indexes, hasLeader);

@@ -10,7 +10,7 @@ namespace Quorate.Protocols.Zab;
 /// </summary>
 internal sealed partial class ZabCore
 {
-    private void ProposeConfiguration(in Proposal p)
+    protected override void ProposeConfiguration(in Proposal p)
     {
         if (S.Role != Role.Leader)
             _out.Answer(p.Id, AnswerKind.Redirect);
@@ -182,7 +182,7 @@ internal sealed partial class ZabCore
 
     // ---- Requested leadership transfer
 
-    private void ProposeTransfer(in Proposal p)
+    protected override void ProposeTransfer(in Proposal p)
     {
         if (S.Role != Role.Leader)
             _out.Answer(p.Id, AnswerKind.Redirect);
@@ -203,7 +203,7 @@ internal sealed partial class ZabCore
         }
     }
 
-    private void OnRetire()
+    protected override void OnRetire()
     {
         S.Retiring = true;
         if (S.IsEstablished && S.Successor.IsNone && ChooseSuccessor(ReplicaId.None) is { } heir)

@@ -33,8 +33,7 @@ internal sealed partial class ZabCore
             StartReadRound();
     }
 
-    /// <summary>Queues or refuses a read. Returns true if the caller must call <see cref="StartReadRound"/>.</summary>
-    private bool QueueRead(in PendingRead read)
+    protected override bool QueueRead(in PendingRead read)
     {
         if (S.Reads.RefuseIfFull(read, _options.MaxPendingReads, _out))
             return false;
@@ -44,8 +43,7 @@ internal sealed partial class ZabCore
         return S.Reads.Enqueue(read, open, S.Commit);
     }
 
-    /// <summary>Starts the round that queued reads wait for, unless too many rounds are unconfirmed.</summary>
-    private void StartReadRound()
+    protected override void StartReadRound()
     {
         if (S.Role != Role.Leader || (S.Reads.IsSaturated && !S.SoleVoter))
             return;
@@ -56,16 +54,7 @@ internal sealed partial class ZabCore
             Broadcast();
     }
 
-    private void OnSyncRequest(Sender from, SyncRequest m)
-    {
-        var read = PendingRead.Remote(from.Id, m.Run, m.Token);
-        if (S.Role != Role.Leader)
-            S.Reads.Refuse(read, _out);
-        else if (QueueRead(read))
-            StartReadRound();
-    }
-
-    private void ForwardRead(long proposal)
+    protected override void ForwardRead(long proposal)
     {
         var result = S.Reads.Forward(proposal, S.Leader, S.Run, _options.MaxPendingReads, _out);
         Rules.Reached(Rule.ZabReadForwarded, result == ForwardResult.Sent);

@@ -8,7 +8,7 @@ internal sealed partial class ZabCore
 {
     // ---- Compaction
 
-    private void OnSnapshotStored(SnapshotStored m)
+    protected override void OnSnapshotStored(SnapshotStored m)
     {
         var snapshot = m.Snapshot;
         if (S.IsSuperseded(snapshot) || S.BaseLost)
@@ -73,7 +73,7 @@ internal sealed partial class ZabCore
             RequestStream();
     }
 
-    private void OnReceiveFailed(ReceiveFailed m)
+    protected override void OnReceiveFailed(ReceiveFailed m)
     {
         Rules.Reached(Rule.ZabSnapshotNotStored);
         _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);

@@ -6,26 +6,22 @@ namespace Quorate.Protocols.Zab;
 /// The ZAB state machine. This file handles the inputs and recovery; the other parts cover the phases, the learner, reads, membership,
 /// snapshots and damaged entries. Comments cite the leader (L) and follower (F) steps of zab.md §1.5. That page gives an overview.
 /// </summary>
-internal sealed partial class ZabCore(ZabOptions options, IElection? election = null) : IProtocolCore
+internal sealed partial class ZabCore(ZabOptions options, IElection? election = null)
+    : LeaderLogCore<ZabState, ZabOptions>(options),
+        IProtocolCore
 {
-    private readonly ZabOptions _options = options;
-    private ZabState S = new();
-
     /// <summary>The leader oracle. Any is safe (DSN'11 §IV); progress needs one that names the same live leader to a quorum.</summary>
     private IElection? _election = election;
     private ZabShadow _shadow = new();
-    private Outbox _out = null!; // the current step's outbox
-    private readonly EntryBatch _batch = new();
-
-    public ZabOptions Options => _options;
-
-    /// <summary>Gets the state for invariant checks, tests and the simulator. Callers must not modify it.</summary>
-    public ZabState State => S;
 
     /// <summary>Gets the member that this one currently votes for.</summary>
     public ReplicaId VotesFor => _election!.CurrentVote.Leader;
 
     public ClusterConfiguration Configuration => S.Configuration;
+
+    protected override bool Leads => S.Role == Role.Leader;
+    protected override ulong Term => S.Accepted;
+    protected override long CommitIndex => S.Commit;
 
     public IProtocolCore Fork() => new ZabCore(_options, _election?.Copy()) { S = S.Copy(), _shadow = _shadow.Copy() };
 
@@ -58,6 +54,10 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
         Enter(now, outbox);
         switch (message)
         {
+            case AppliedEarlier m:
+                if (S.Phase == ZabPhase.Looking && !S.BaseLost && S.Log.Matches(m.Index, m.Term))
+                    DeliverTo(m.Index);
+                break;
             case HostMessage host:
                 OnHost(host);
                 break;
@@ -92,7 +92,7 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
                 OnHandOver(from, m);
                 break;
             case SyncRequest m:
-                OnSyncRequest(from, m);
+                OnReadRequest(from, m);
                 break;
             case SyncReply m:
                 OnSyncReply(m);
@@ -109,51 +109,9 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
         }
     }
 
-    public void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
+    protected override void OnDurable()
     {
-        Enter(now, outbox);
-        long first = S.Log.Last + 1;
-        bool reads = false;
-        foreach (ref readonly var p in proposals)
-        {
-            switch (p.Kind)
-            {
-                case ProposalKind.Command:
-                    ProposeCommand(p);
-                    break;
-                case ProposalKind.Configuration:
-                    ProposeConfiguration(p);
-                    break;
-                case ProposalKind.Read when S.Role == Role.Leader:
-                    reads |= QueueRead(PendingRead.Local(p.Id));
-                    break;
-                case ProposalKind.Read:
-                    ForwardRead(p.Id);
-                    break;
-                case ProposalKind.Transfer:
-                    ProposeTransfer(p);
-                    break;
-                default:
-                    _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal");
-                    break;
-            }
-        }
-        bool appended = S.Log.Last >= first;
-        if (appended)
-            PersistBatch(first, S.Accepted);
-        if (reads)
-            StartReadRound();
-        if (appended)
-            Broadcast();
-    }
-
-    public void Durable(Instant now, Ticket upTo, Outbox outbox)
-    {
-        Enter(now, outbox);
-        if (upTo <= S.Durable)
-            return;
-        S.Durable = upTo;
-        S.Spans.RemoveDurable(upTo);
+        S.Spans.RemoveDurable(S.Durable);
         S.AnswerAcceptedLoss(_out);
         if (S.EpochChosen && S.Role == Role.Candidate)
             LeadIfPromised();
@@ -237,61 +195,6 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
     }
 
     // ---- Common input handling
-
-    private void Enter(Instant now, Outbox outbox)
-    {
-        _out = outbox;
-        S.Advance(now, _options.MaxCountedGapMicros);
-    }
-
-    private void OnHost(HostMessage message)
-    {
-        switch (message)
-        {
-            case LinkUp m:
-                OnLinkUp(m);
-                break;
-            case LinkDown m:
-                OnLinkDown(m.Peer);
-                break;
-            case Undelivered m:
-                Rewind(m.To);
-                break;
-            case Delayed m:
-                OnDelayed(m);
-                break;
-            case AppliedEarlier m:
-                if (S.Phase == ZabPhase.Looking && !S.BaseLost && S.Log.Matches(m.Index, m.Term))
-                    DeliverTo(m.Index);
-                break;
-            case Applied m:
-                S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit));
-                break;
-            case SnapshotStored m:
-                OnSnapshotStored(m);
-                break;
-            case SnapshotFailed:
-                _out.Log("snapshot failed: the log stays");
-                break;
-            case ReceiveFailed m:
-                OnReceiveFailed(m);
-                break;
-            case LogSpace:
-                break; // the host refuses new writes; only history decides who leads
-            case Answered m:
-                S.AnsweredUpTo = m.UpToMicros;
-                break;
-            case AcceptLoss m:
-                OnAcceptLoss(m);
-                break;
-            case Retire:
-                OnRetire();
-                break;
-            default:
-                _out.Log("host message dropped");
-                break;
-        }
-    }
 
     private void PersistPromise() =>
         S.PromiseTicket = _out.PersistPromise(new Promise(S.Accepted, S.PromisedTo.Value, S.PromisedToDirectory, (ulong)S.Activated));

@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+
 namespace Quorate.Wire;
 
 /// <summary>
@@ -191,4 +193,15 @@ internal readonly ref struct DataChange
             TtlMillis = r.Int64(),
             IsOwned = r.Bool(),
         };
+}
+
+/// <summary>Encodes the value of a counter's row.</summary>
+internal static class StoredNumber
+{
+    public static byte[] Of(long number)
+    {
+        byte[] bytes = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, number);
+        return bytes;
+    }
 }

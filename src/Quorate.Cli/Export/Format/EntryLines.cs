@@ -28,13 +28,6 @@ internal sealed class EntryLines(PrimitiveHeading primitive)
 
     private bool HasValues => primitive.Kind is not (PrimitiveKind.Set or PrimitiveKind.Multimap or PrimitiveHeading.Flag);
 
-    public static byte[] Encode(long number)
-    {
-        byte[] bytes = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(bytes, number);
-        return bytes;
-    }
-
     public string DescribeKey(byte[] key) => TextOf(key) ?? "0x" + Convert.ToHexString(key);
 
     /// <summary>Checks whether an entry is a log's record that was appended after the log's last position was written.</summary>
@@ -105,9 +98,9 @@ internal sealed class EntryLines(PrimitiveHeading primitive)
     private byte[]? ReadNumber(JsonFields line) =>
         primitive.Kind switch
         {
-            PrimitiveKind.Countdown => line.Number("value", 0) is { } count ? [.. Encode(count), .. Encode(0)] : null,
-            PrimitiveKind.IdGenerator => line.Number("value", 0) is { } id ? Encode(id) : null,
-            _ => line.Number("value") is { } number ? Encode(number) : line.Base64("base64"),
+            PrimitiveKind.Countdown => line.Number("value", 0) is { } count ? [.. StoredNumber.Of(count), .. StoredNumber.Of(0)] : null,
+            PrimitiveKind.IdGenerator => line.Number("value", 0) is { } id ? StoredNumber.Of(id) : null,
+            _ => line.Number("value") is { } number ? StoredNumber.Of(number) : line.Base64("base64"),
         };
 
     private void WriteKey(byte[] key, Utf8JsonWriter json)
@@ -208,12 +201,12 @@ internal sealed class EntryLines(PrimitiveHeading primitive)
         if (_lastPosition is not { } last)
         {
             _lastPosition = line.Number("lastPosition", 0, long.MaxValue / 2) ?? throw JsonFields.Missing("lastPosition");
-            return new() { Key = [0], Value = Encode(_lastPosition.Value) };
+            return new() { Key = [0], Value = StoredNumber.Of(_lastPosition.Value) };
         }
         _position = line.Number("position", _position + 1, last) ?? throw JsonFields.Missing("position");
         long time = line.Number("timeMs", 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) ?? throw JsonFields.Missing("timeMs");
         byte[] key = new byte[1 + sizeof(long)];
         RowKeys.Tagged(key, 1, _position);
-        return new() { Key = key, Value = [.. Encode(time), .. line.Value() ?? throw JsonFields.Missing("value")] };
+        return new() { Key = key, Value = [.. StoredNumber.Of(time), .. line.Value() ?? throw JsonFields.Missing("value")] };
     }
 }

@@ -33,7 +33,7 @@ internal sealed class GossipData(QuorateGroup group, ConnectedGossip gossip) : G
         {
             yield return primitive.Kind != PrimitiveKind.Counter
                 ? Newest(key, siblings)
-                : new(default, [new() { Key = key, Value = EntryLines.Encode(GossipCounters.Value(siblings)) }]);
+                : new(default, [new() { Key = key, Value = StoredNumber.Of(GossipCounters.Value(siblings)) }]);
         }
     }
 

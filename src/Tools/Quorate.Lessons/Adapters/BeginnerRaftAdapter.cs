@@ -1,4 +1,5 @@
 using Quorate.Lessons.Runs;
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.Raft;
 using Quorate.Simulation.Hosts;
 

@@ -1,3 +1,4 @@
+using Quorate.Protocols.Leading;
 using Quorate.Protocols.PrimaryBackup;
 using Quorate.Simulation.Coverage;
 
