@@ -96,6 +96,28 @@ internal abstract class LeaderLogCore<TState, TOptions>(TOptions options)
 
     protected virtual void PersistBatch(long first, ulong term) => S.Spans.Add(_batch.PersistAppend(first, term, _out));
 
+    /// <summary>Sends a range of entries with the commit index, the round, and the proof for the peer's run.</summary>
+    protected void SendAppend(ProbingWindow p, ulong run, long first, long last)
+    {
+        S.Log.TryTermOf(first - 1, out ulong prevTerm);
+        p.RoundSent = S.Round;
+        p.CommitSent = CommitIndex;
+        _out.Send(
+            p.Id,
+            new Append
+            {
+                Term = Term,
+                PrevIndex = first - 1,
+                PrevTerm = prevTerm,
+                Last = last,
+                Commit = CommitIndex,
+                Round = S.Round,
+                ProvenMicros = p.Proven,
+                ProvenRun = run,
+            }
+        );
+    }
+
     protected void OnReadRequest(Sender from, ReadRequestMessage m)
     {
         var read = PendingRead.Remote(from.Id, m.Run, m.Token);

@@ -62,26 +62,7 @@ internal sealed partial class PrimaryBackupCore
         SendAppend(p, prev + 1, prev);
     }
 
-    private void SendAppend(PeerProgress p, long first, long last)
-    {
-        S.Log.TryTermOf(first - 1, out ulong prevTerm);
-        p.RoundSent = S.Round;
-        p.CommitSent = S.Commit;
-        _out.Send(
-            p.Id,
-            new Append
-            {
-                Term = S.Term,
-                PrevIndex = first - 1,
-                PrevTerm = prevTerm,
-                Last = last,
-                Commit = S.Commit,
-                Round = S.Round,
-                ProvenMicros = p.Proven,
-                ProvenRun = p.Identity.Run,
-            }
-        );
-    }
+    private void SendAppend(PeerProgress p, long first, long last) => SendAppend(p, p.Identity.Run, first, last);
 
     /// <summary>Handles an undelivered message or a link reset. The next heartbeat probes the peer.</summary>
     protected override void OnUndelivered(ReplicaId peer)

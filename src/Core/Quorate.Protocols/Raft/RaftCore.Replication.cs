@@ -71,26 +71,7 @@ internal sealed partial class RaftCore
         SendAppend(p, prev + 1, prev);
     }
 
-    private void SendAppend(PeerProgress p, long first, long last)
-    {
-        S.Log.TryTermOf(first - 1, out ulong prevTerm);
-        p.RoundSent = S.Round;
-        p.CommitSent = S.Commit;
-        _out.Send(
-            p.Id,
-            new Append
-            {
-                Term = S.Term,
-                PrevIndex = first - 1,
-                PrevTerm = prevTerm,
-                Last = last,
-                Commit = S.Commit,
-                Round = S.Round,
-                ProvenMicros = p.Proven,
-                ProvenRun = p.Run,
-            }
-        );
-    }
+    private void SendAppend(PeerProgress p, long first, long last) => SendAppend(p, p.Run, first, last);
 
     /// <summary>Handles an undelivered message or a link reset. The next heartbeat probes the peer.</summary>
     protected override void OnUndelivered(ReplicaId peer)
