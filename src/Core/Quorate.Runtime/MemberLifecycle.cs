@@ -145,7 +145,12 @@ internal sealed class MemberLifecycle
     /// <summary>Returns what the process does now that its instance or its member has ended.</summary>
     /// <param name="thrown">The exception that has ended it, if any.</param>
     public LifecycleResult End(Exception? thrown) =>
-        thrown is not null ? new(false, thrown) : Decide(Stage, _instance is not null, _forcedStop, _instance?.Managed?.Stop.Failure);
+        thrown is not null ? new(false, thrown) : Decide(Stage, _instance is not null, _forcedStop, Unfinished);
+
+    private string? Unfinished =>
+        IsForGood && _instance is { IsSuspended: true, Id.IsNone: false }
+            ? "this member stops during a recovery, so it cannot hand over its data, which may be the last copy. Keep its data directory"
+            : _instance?.Managed?.Stop.Failure;
 
     /// <param name="joins">Whether the process finds its cluster by itself, and can therefore join it again.</param>
     /// <param name="unfinished">The reason for which a departure may have lost data.</param>

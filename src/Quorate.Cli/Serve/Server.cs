@@ -154,7 +154,7 @@ internal static class Server
     {
         var stopped = member.StopAsync();
         if (await Task.WhenAny(stopped, Task.Delay(s_stopTimeout + DepartureTime(options))) != stopped)
-            return new TimeoutException("the member did not stop in time; all acknowledged writes are on disk");
+            return new TimeoutException("the member did not stop in time; keep its data directory");
         if (httpServer is not null)
             await httpServer.DisposeAsync();
         await member.DisposeAsync();

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Microsoft.Extensions.Logging;
 using Quorate.Storage.FileSystem;
 using Quorate.Wire;
 
@@ -10,13 +11,30 @@ namespace Quorate.Backups;
 /// </summary>
 internal sealed class BackupFolder(string directory, ulong cluster, int member)
 {
+    private const int CloseMillis = 3_000;
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
+
+    private static readonly Action<ILogger, Exception?> s_hangs = LoggerMessage.Define(
+        LogLevel.Warning,
+        (int)LogEvent.BackupFailed,
+        "backupDirectory does not respond, so the member stops without closing its backup"
+    );
 
     private readonly string _prefix = $"quorate-{ClusterIds.Format(cluster)}-";
 
     private sealed record Entry(string Path, int Member, DateTimeOffset Time, bool IsComplete);
 
     public ulong Cluster { get; } = cluster;
+
+    /// <summary>Waits for the writers of a stopped member, unless the directory hangs, as a network share can.</summary>
+    public static async Task WaitUntilClosedAsync(Task?[] writers, ILogger logger)
+    {
+        var closed = Task.WhenAll(writers.OfType<Task>());
+        if (await Task.WhenAny(closed, Task.Delay(CloseMillis)).ConfigureAwait(false) == closed)
+            await closed.ConfigureAwait(false);
+        else
+            s_hangs(logger, null);
+    }
 
     public string PathOf(DateTimeOffset time) =>
         Path.Join(

@@ -68,6 +68,7 @@ internal sealed class MemberRunner : IAsyncDisposable
 {
     private const long LiveMicros = 10_000_000;
     private readonly IRunnable _kind;
+    private readonly Lock _startOrStop = new();
     private readonly EventLogWriter _log;
     private readonly HostWatch _host;
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -197,7 +198,18 @@ internal sealed class MemberRunner : IAsyncDisposable
 
     /// <summary>Opens all resources and starts the member. If it fails, nothing is left open.</summary>
     /// <param name="peer">The peer listen address, or null for none.</param>
+    /// <exception cref="InvalidOperationException">The member has been stopped.</exception>
     public void Start(int members, string? peer, bool hasClientPort)
+    {
+        lock (_startOrStop)
+        {
+            if (_ended.Task.IsCompleted)
+                throw new InvalidOperationException("Cannot start the member: it has been stopped. Create a new one.");
+            OpenAndRun(members, peer, hasClientPort);
+        }
+    }
+
+    private void OpenAndRun(int members, string? peer, bool hasClientPort)
     {
         Client.Preloading.LoadReferences(typeof(MemberRunner).Assembly);
         Tls = MemberTls.Open(Options, EventLog);
@@ -311,10 +323,13 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// <summary>Flushes pending writes and stops the member. Idempotent.</summary>
     public async Task StopAsync()
     {
-        if (_eventLoop is null)
+        lock (_startOrStop) // waits for a start on another thread
         {
-            _ended.TrySetResult(null);
-            return;
+            if (_eventLoop is null)
+            {
+                _ended.TrySetResult(null);
+                return;
+            }
         }
         LifecycleLog.Stopping("shutdown requested");
         if (!_ended.Task.IsCompleted)

@@ -363,10 +363,9 @@ public sealed partial class QuorateMember : IServed
     public async Task StopAsync()
     {
         await _runner.StopAsync().ConfigureAwait(false);
-        if (Backups is not null)
-            await Backups.Completion.ConfigureAwait(false);
-        if (_departureBackups is not null)
-            await _departureBackups.Completion.ConfigureAwait(false);
+        await Quorate
+            .Backups.BackupFolder.WaitUntilClosedAsync([Backups?.Completion, _departureBackups?.Completion], Logger)
+            .ConfigureAwait(false);
         if (_audit is not null)
             await _audit.EndAsync().ConfigureAwait(false);
     }

@@ -23,6 +23,7 @@ internal sealed class ClusterNotices(QuorateOptions options, IEventLog log)
     private Task<ClusterSighting[]>? _reading;
     private ClusterSighting[]? _notices;
     private int _servingPolls;
+    private int _unansweredPolls;
     private bool _hasWarned;
 
     /// <summary>Deletes the notice of a retired cluster, if there is one.</summary>
@@ -45,8 +46,12 @@ internal sealed class ClusterNotices(QuorateOptions options, IEventLog log)
             return _notices;
         _reading ??= WorkerThreads.Shared.TryRun(() => Update(serving));
         if (_reading is not { } reading || Task.WaitAny([reading], s_wait) < 0)
+        {
+            if (++_unansweredPolls == PollsPerRead)
+                Warn("it does not respond");
             return _notices;
-        _reading = null;
+        }
+        (_reading, _unansweredPolls) = (null, 0);
         return _notices = reading.GetAwaiter().GetResult();
     }
 
@@ -92,13 +97,14 @@ internal sealed class ClusterNotices(QuorateOptions options, IEventLog log)
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            if (!_hasWarned)
-                log.Log(
-                    LogEvent.BackupFailed,
-                    Severity.Warning,
-                    $"backupDirectory cannot show whether a cluster has been replaced: {failure.Message}"
-                );
-            _hasWarned = true;
+            Warn(failure.Message);
         }
+    }
+
+    private void Warn(string reason)
+    {
+        if (!_hasWarned)
+            log.Log(LogEvent.BackupFailed, Severity.Warning, $"backupDirectory cannot show whether a cluster has been replaced: {reason}");
+        _hasWarned = true;
     }
 }

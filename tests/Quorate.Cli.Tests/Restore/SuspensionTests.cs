@@ -42,6 +42,18 @@ public sealed class SuspensionTests : RunningInstances
         Assert.Empty(Directory.GetDirectories(member.Options.Data, "recovery.*"));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_stop_during_a_suspension_fails_if_the_disk_will_not_return(bool isDisposable)
+    {
+        var member = await StartReadyAsync(0, options => options.Disposable = isDisposable);
+        using var run = new RecoveryClient(Command);
+        await run.CallAsync(_peers[0], new(RecoveryStep.SuspendServing));
+
+        await member.StopAsync();
+
+        Assert.Equal(isDisposable, await member.Ended is TimeoutException);
+    }
+
     [Fact]
     public async Task A_second_run_neither_uses_nor_ends_the_suspension_of_the_first()
     {
