@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Quorate.Upgrade.Tests;
 
-/// <summary>The addresses and the disk of one <c>quorate serve --join</c>, and the process that currently uses them.</summary>
+/// <summary>The addresses and the disk of one <c>quorate serve</c>, and the process that currently uses them.</summary>
 internal sealed class JoiningInstance(Action<string> log) : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
@@ -16,21 +16,16 @@ internal sealed class JoiningInstance(Action<string> log) : IDisposable
 
     public ChildProcess Process => _process ?? throw new InvalidOperationException($"The instance at {Peer} has not been started.");
 
-    public void Start(string program, IEnumerable<string> arguments)
+    public string Http => _http.BaseAddress!.Authority;
+
+    public string Data => _directory.PathOf("data");
+
+    public void Start(string program, IEnumerable<string> arguments, params (string, string)[] environment)
     {
         DisposeProcess();
-        string[] own =
-        [
-            "--data",
-            _directory.PathOf("data"),
-            "--peer",
-            Peer,
-            "--zookeeper",
-            Address,
-            "--http",
-            _http.BaseAddress!.Authority,
-        ];
-        _process = ChildProcess.Start([program, "serve", .. own, .. arguments], OldProcesses.Options);
+        string[] own = ["--data", Data, "--peer", Peer, "--zookeeper", Address, "--http", Http];
+        var options = new ChildOptions { Environment = [.. OldProcesses.Options.Environment, .. environment] };
+        _process = ChildProcess.Start([program, "serve", .. own, .. arguments], options);
     }
 
     public Task WaitForHealthAsync(string check) =>
@@ -47,15 +42,16 @@ internal sealed class JoiningInstance(Action<string> log) : IDisposable
 
     private static string FreeAddress() => $"127.0.0.1:{Ports.Free()}";
 
-    private async Task<bool> PassesAsync(string check)
+    public async Task<bool> PassesAsync(string check)
     {
-        Assert.False(Process.HasExited, $"The instance at {Peer} has exited.");
+        if (Process.HasExited)
+            Assert.Fail($"The instance at {Peer} has exited with {Process.ExitCode}.\n{Process.Tail()}");
         try
         {
             using var response = await _http.GetAsync($"health/{check}");
             return response.IsSuccessStatusCode;
         }
-        catch (HttpRequestException error) when (error.HttpRequestError == HttpRequestError.ConnectionError)
+        catch (HttpRequestException error) when (error.StatusCode is null)
         {
             return false;
         }

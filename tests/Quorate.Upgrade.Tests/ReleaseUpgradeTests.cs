@@ -9,8 +9,8 @@ namespace Quorate.Upgrade.Tests;
 /// </summary>
 public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
 {
-    /// <summary>The format that a data directory gets after the upgrade.</summary>
-    private const int CurrentFormat = 17;
+    /// <summary>The format that a data directory has during the rollback window.</summary>
+    private const int WindowFormat = 17;
 
     /// <summary>The format of the first release whose clients support groups that are partitioned by key.</summary>
     private const int KeyedGroupsFormat = 6;
@@ -152,14 +152,14 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
     /// <summary>Checks that the old release serves the upgraded directory if it knows its format, and otherwise refuses it.</summary>
     private static void AssertRollbackDependsOnFormat(EarlierRelease old, ClusterMember member)
     {
-        if (old.Format == CurrentFormat)
+        if (old.Format == WindowFormat)
         {
             Restart(member, old.Command);
             return;
         }
         Replace(member, old.Command);
         Assert.Equal(2, member.Process.WaitForExitCode());
-        Assert.Contains($"written by a newer version (format {CurrentFormat}", member.Process.Error, StringComparison.Ordinal);
+        Assert.Contains($"written by a newer version (format {WindowFormat}", member.Process.Error, StringComparison.Ordinal);
     }
 
     private static string StateDigestOf(ClusterMember member) => member.FourLetterWord("mntr").Split("zk_state_digest\t")[1].Split('\n')[0];
