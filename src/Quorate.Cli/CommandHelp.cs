@@ -42,6 +42,7 @@ internal static class CommandHelp
                 "status",
                 "members",
                 "autopilot",
+                "upgrade",
                 "groups",
                 "sessions",
                 "break",

@@ -27,6 +27,7 @@ internal static class Examples
             ],
             "quorate help" => ["quorate help map put"],
             "quorate autopilot voters" => ["quorate autopilot voters 5"],
+            "quorate upgrade" or "quorate upgrade finish" => ["quorate upgrade finish --http 10.0.0.1:8080"],
             "quorate version" => ["quorate version"],
             "quorate completion" =>
             [

@@ -94,6 +94,7 @@ internal static class Program
             SettingsCommand.Create(),
             TransferCommand.Create(),
             AutopilotCommand.Create(),
+            UpgradeCommand.Create(),
             RecoverCommand.Create(),
             HelpCommands.Help(),
             HelpCommands.Version(),

@@ -9,6 +9,8 @@ public class MutantTests
 {
     private static readonly Dictionary<Mutant, Action> s_tests = new()
     {
+        [Mutant.OutdatedMemberAdmitted] = () =>
+            new RollbackWindowTests().An_empty_member_that_lacks_the_rules_in_use_is_excluded_until_it_is_upgraded(),
         [Mutant.OpenWatchDisplaced] = () => new WatchHistoryTests().Open_follows_displace_finished_ones_but_not_those_at_other_members(),
         [Mutant.PurgedChangesKept] = () => new WatchHistoryTests().A_purge_ends_the_kept_changes_at_every_member_and_in_snapshots(),
         [Mutant.QueueGivesBackWithRoomOnly] = () => new DiskSpaceTests().Releases_and_deletions_need_no_disk_space(),

@@ -904,6 +904,9 @@ enum Mutant
     MessageSaidTwice,
     MessageHeardTwice,
 
+    // Upgrades (upgrades.md)
+    OutdatedMemberAdmitted,
+
     // Bounding a turn (turns.md)
     MeterNeverRefuses,
     WatchersIgnoreMeter,

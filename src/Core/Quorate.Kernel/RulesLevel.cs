@@ -55,6 +55,33 @@ internal enum RulesLevel : byte
     /// <summary>Writes report a time to live that they keep, and transactions can check one.</summary>
     V15 = 15,
 
+    /// <summary>Every member excludes the members that lack the level in use. It is the first level with a rollback window.</summary>
+    V16 = 16,
+
     /// <summary>The highest level that this release implements.</summary>
-    Latest = V15,
+    Latest = V16,
+}
+
+/// <summary>Relates the levels to the releases.</summary>
+internal static class Releases
+{
+    /// <summary>The highest level of release 0.3.0, whose cards state none.</summary>
+    public const RulesLevel Of030 = RulesLevel.V12;
+
+    /// <summary>The highest level of release 0.4.0, whose cards state none. The levels up to it have no rollback window.</summary>
+    public const RulesLevel Of040 = RulesLevel.V15;
+
+    /// <summary>Names the first release that implements a level, as in "release 0.4.0".</summary>
+    public static string Describe(RulesLevel level) => level > RulesLevel.Latest ? "a later release" : "release " + NameOf(level);
+
+    /// <summary>Returns the first release that implements a level of this release.</summary>
+    public static string NameOf(RulesLevel level) =>
+        level switch
+        {
+            RulesLevel.Initial => "0.1.1",
+            <= RulesLevel.V8 => "0.2.0",
+            <= Of030 => "0.3.0",
+            <= Of040 => "0.4.0",
+            _ => "0.5.0",
+        };
 }

@@ -70,7 +70,9 @@ internal sealed partial class Member : IMeshHandler
             // An emptied member must join the cluster that has replaced this one (storage.md §6.6).
             bool isReplaced = !Serving && formation.OtherClusters.HasSuccessor;
             Mutants.Swap(Mutant.OldClusterAdmitsEmptyMembers, ref isReplaced, false);
-            if (isReplaced)
+            bool mayLackRules = _kind is SessionMember && !Rules.HasAnnounced(from.Id, Rules.InUse); // release 0.1.0 has no facts
+            Mutants.Swap(Mutant.OutdatedMemberAdmitted, ref mayLackRules, false);
+            if (isReplaced || mayLackRules)
                 return true;
             if (_kind is SessionMember)
                 Reconfigurer.OnAnnounced(from.Id, _now);

@@ -102,7 +102,7 @@ internal sealed partial class Member
     public void Approve(ConfiguredMember? with, ReplicaId without, Action<ChangeFailure?, string> answer)
     {
         if (Host is CertifiedHost host)
-            host.Approve(with, without, _options.Windows, answer);
+            host.Approve(with, without, Membership.ValidateSize, answer);
         else
             answer(ChangeFailure.Refused, "approvals apply only to pbft: use `quorate members add`, `promote` or `remove`");
     }

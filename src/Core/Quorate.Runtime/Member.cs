@@ -118,6 +118,8 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
                 .. _formation.Joiners.Warnings(_formation.EditedLines?.Advice(), _now),
                 .. EntryLimit?.Warnings() ?? [],
                 .. Links.Warnings(),
+                .. (_kind as SessionMember)?.Rules.Outdated.Warnings(KnownConfiguration) ?? [],
+                .. Managed?.DescribeOutdatedCandidates() ?? [],
                 .. Managed?.Autopilot.Target.Warnings() ?? [],
             ]
         : [];

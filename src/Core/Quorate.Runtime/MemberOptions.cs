@@ -60,6 +60,9 @@ internal sealed class MemberOptions
     /// <summary>Gets the time without a quorum after which read-only mode begins, or <see langword="null"/> if it is disabled.</summary>
     public long? ReadOnlyAfterMicros { get; init; }
 
+    /// <summary>Gets the rollback window, or <see langword="null"/> for a member that is never upgraded, such as a simulated one.</summary>
+    public Membership.RollbackOptions? Rollback { get; init; }
+
     public required StorageOptions Storage { get; init; }
 
     /// <summary>Gets the quorum rule for bootstrap. Afterwards, the recorded configuration determines it.</summary>

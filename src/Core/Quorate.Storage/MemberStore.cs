@@ -46,6 +46,9 @@ internal sealed partial class MemberStore : IDisposable
     /// <summary>Gets whether the directory id was generated at this start, so that no earlier state counts.</summary>
     public bool Fresh { get; }
 
+    /// <summary>Gets whether the root has neither a log entry nor a snapshot.</summary>
+    public bool IsEmpty => Journal.Partition(0).Map.Last == 0 && Snapshots.Newest(0).Snapshot.Index == 0;
+
     /// <summary>Gets the warning that this store has started empty beside data of another storage level, or null.</summary>
     public string? OtherLevel { get; private set; }
 

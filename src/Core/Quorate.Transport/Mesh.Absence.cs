@@ -11,7 +11,9 @@ internal sealed partial class Mesh
 
     /// <summary>Returns why the link to a member is down, or an empty string if it is up or the reason is unknown.</summary>
     public CloseReason DownReason(ReplicaId id) =>
-        _byId[id.Value] is { IsEstablished: false } peer ? new(peer.DownKind, peer.DownReason) : CloseReason.None;
+        ExclusionOf(id) is { } excluded ? new(CloseKind.Rejected, excluded)
+        : _byId[id.Value] is { IsEstablished: false } peer ? new(peer.DownKind, peer.DownReason)
+        : CloseReason.None;
 
     /// <summary>Determines whether a dial to a member has succeeded or failed since the start.</summary>
     public bool HasDialed(ReplicaId id) => _byId[id.Value] is not { WasUp: false, Address: not null, DownReason.Length: 0 };

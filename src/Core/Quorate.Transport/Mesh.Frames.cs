@@ -23,6 +23,8 @@ internal sealed partial class Mesh
                     break;
                 peer.OnPong(answered, _now, _turn);
                 return;
+            case var _ when peer.Exclusion is not null:
+                return;
             case FrameKind.Piece:
                 if (!link.TakePiece(body))
                     break;
@@ -126,7 +128,7 @@ internal sealed partial class Mesh
             Ping(peer);
         }
         WakeAt(peer.PingAt);
-        if (peer.NotifiedUp)
+        if (peer.NotifiedUp || peer.Exclusion is not null)
             return;
         if (peer.In != null || _now >= peer.NotifyAgainAt)
             NotifyUp(peer);
@@ -145,7 +147,7 @@ internal sealed partial class Mesh
         }
         if (peer.Sending.Idle)
             return;
-        if (!peer.IsEstablished)
+        if (!peer.IsUp)
         {
             peer.Sending.Fail(null);
             return;

@@ -93,6 +93,7 @@ internal sealed partial class Mesh
         var peer = link.Peer;
         link.Stage = LinkStage.Established;
         link.RemoteHandshake = theirs;
+        peer.OnHandshake(theirs);
         peer.OnEstablished(_now);
         LinkChanges++;
         _outages.OnReconnected(peer, _now);
@@ -220,6 +221,7 @@ internal sealed partial class Mesh
         link.Sender = new Sender(theirs.Id, theirs.Directory, theirs.Link);
         link.HasReceived = true;
         peer.In = link;
+        peer.OnHandshake(theirs);
         peer.Http = theirs.Http;
         if (_keys is null)
         {
@@ -409,7 +411,7 @@ internal sealed partial class Mesh
 
     private void NotifyUp(Peer peer)
     {
-        if (peer.NotifiedUp)
+        if (peer.NotifiedUp || peer.Exclusion is not null)
             return;
         peer.NotifiedUp = true;
         peer.NotifyAgainAt = Instant.Never;

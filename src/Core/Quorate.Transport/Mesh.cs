@@ -136,10 +136,31 @@ internal sealed partial class Mesh
     public string? AdvertisedBy(ReplicaId peer) => _byId[peer.Value]?.In?.RemoteHandshake.Address;
 
     /// <summary>Determines whether both directions of the link to a peer are established.</summary>
-    public bool IsUpBothWays(ReplicaId peer) => _byId[peer.Value] is { IsEstablished: true, In: not null };
+    public bool IsUpBothWays(ReplicaId peer) => _byId[peer.Value] is { IsUp: true, In: not null };
 
     /// <summary>Determines whether the outgoing link to a peer is established.</summary>
-    public bool IsUp(ReplicaId peer) => _byId[peer.Value] is { IsEstablished: true };
+    public bool IsUp(ReplicaId peer) => _byId[peer.Value] is { IsUp: true };
+
+    /// <summary>
+    /// Treats the link to a peer's present process as down: its frames are dropped, and it is sent only facts. The connections stay open,
+    /// so that the process knows of this cluster and forms no other. Returns false if it is excluded already or not connected.
+    /// </summary>
+    public bool Exclude(ReplicaId id, string reason)
+    {
+        if (_byId[id.Value] is not { Exclusion: null, In: { } link } peer)
+            return false;
+        peer.Exclusion = (link.RemoteHandshake.Directory, link.RemoteHandshake.Run, reason);
+        LinkChanges++;
+        peer.Receiving.BreakOff(link.Sender, _handler);
+        NotifyDown(peer);
+        peer.Sending.Fail(peer.IsEstablished ? peer.Out : null);
+        return true;
+    }
+
+    /// <summary>Gets why a connected peer is excluded, or <see langword="null"/>.</summary>
+    public string? ExclusionOf(ReplicaId peer) => _byId[peer.Value]?.ExclusionReason;
+
+    public IEnumerable<ReplicaId> Excluded => _peers.Where(static peer => peer.ExclusionReason is not null).Select(static peer => peer.Id);
 
     /// <summary>Gets a peer's HTTP address, or an empty string if it has none or has never connected.</summary>
     public string HttpOf(ReplicaId peer) => _byId[peer.Value]?.Http ?? "";
@@ -170,6 +191,8 @@ internal sealed partial class Mesh
     {
         var link = _byId[to.Value]?.Out;
         if (link is not { Stage: LinkStage.Established } || link.Connection!.Unsent + link.Held.Bytes > Limits.MaxPeerQueueBytes)
+            return null;
+        if (link.Peer.Exclusion is not null && kind != FrameKind.Facts)
             return null;
         Invariant.That(link.FrameStart < 0, "OneFrameAtATime", "the previous frame was not ended");
         Invariant.That(kind is < FrameKind.Ping or > FrameKind.SealedWelcome, "FrameKindOfOthers", "the kind is reserved for the mesh");

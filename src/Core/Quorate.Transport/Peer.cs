@@ -22,6 +22,14 @@ internal sealed class Peer(ReplicaId id)
     public IncomingLink? In;
     public bool IsEstablished => Out is { Stage: LinkStage.Established };
 
+    /// <summary>The process whose link carries nothing but this member's facts, and why (<see cref="Mesh.Exclude"/>).</summary>
+    public (ulong Directory, ulong Run, string Reason)? Exclusion;
+
+    public bool IsUp => IsEstablished && Exclusion is null;
+
+    /// <summary>Gets the reason of the exclusion for as long as the excluded process is connected.</summary>
+    public string? ExclusionReason => In is not null || IsEstablished ? Exclusion?.Reason : null;
+
     /// <summary>Gets the cluster that either direction of its link has named, or 0.</summary>
     public ulong Cluster => In is { RemoteHandshake.Cluster: not 0 and var named } ? named : Out?.Cluster ?? 0;
 
@@ -81,12 +89,21 @@ internal sealed class Peer(ReplicaId id)
     /// <inheritdoc cref="Mesh.Describe"/>
     public string Describe()
     {
+        if (ExclusionReason is { } excluded)
+            return $"{Name} ({excluded})";
         if (Address is not { } address)
             return Listed.Length > 0 ? $"{Name} ({Listed[0]})" : Name;
         if (IsEstablished || DownReason.Length == 0)
             return $"{Name} ({address})";
         // The port is irrelevant if the host does not exist.
         return $"{Name} ({(DownKind == CloseKind.NoHost ? address[..address.LastIndexOf(':')] : DownAddress)}: {DownReason})";
+    }
+
+    /// <summary>Ends the exclusion if a handshake comes from another process.</summary>
+    public void OnHandshake(in HandshakeMessage theirs)
+    {
+        if ((Exclusion?.Directory, Exclusion?.Run) != (theirs.Directory, theirs.Run))
+            Exclusion = null;
     }
 
     /// <summary>Records why the link is down. The reason is logged if the outage lasts.</summary>

@@ -47,6 +47,8 @@ internal static class StatusText
         yield return ("tree", $"{Text(s.Nodes)} znodes, {Text(s.DataBytes)} bytes");
         if (s.CertificateExpiry is { } expiry)
             yield return ("TLS", CertificateOf(s, expiry));
+        if (s.Rollback is { } rollback)
+            yield return ("rollback", rollback.Summary);
         yield return ("cluster", VersionOf(s, verbose));
         if (verbose)
             yield return (s.Protocol, ProtocolDetails(s));

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Text.RegularExpressions;
 
 namespace Quorate;
@@ -42,6 +43,17 @@ internal static partial class EnvironmentSettings
                 continue;
             yield return new GivenSetting(match.Groups["name"].Value.Replace("__", ".", StringComparison.Ordinal), value, Source, written);
         }
+    }
+
+    /// <summary>Takes each of some settings that is still empty from this process's environment.</summary>
+    public static void FillEmpty(QuorateOptions options, IEnumerable<Setting> settings)
+    {
+        var variables = Environment
+            .GetEnvironmentVariables()
+            .Cast<DictionaryEntry>()
+            .Select(static e => KeyValuePair.Create((string)e.Key, (string?)e.Value ?? ""));
+        string[] empty = [.. settings.Where(setting => setting.Get(options).Length == 0).Select(static setting => setting.Name)];
+        new SettingsReader(options).Apply(Of(variables).Where(given => empty.Contains(Settings.Find(given.Name)?.Name)));
     }
 
     [GeneratedRegex(@"^quorate(__|_|:)(?<name>.+)$", RegexOptions.IgnoreCase)]

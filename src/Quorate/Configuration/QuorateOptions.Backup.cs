@@ -14,6 +14,14 @@ public sealed partial class QuorateOptions
     /// <summary>Gets or sets the number of scheduled backups that this member keeps. The default is 24.</summary>
     public int BackupRetention { get; set; } = 24;
 
+    /// <summary>Gets or sets how long the cluster can be rolled back after its last member was upgraded.</summary>
+    /// <remarks>
+    /// The longest value of any member applies. <see cref="Timeout.InfiniteTimeSpan"/> holds the window open until
+    /// <see cref="Shell.QuorateMember.FinishUpgradeAsync"/>. The default, <see langword="null"/>, takes the environment variable
+    /// QUORATE_ROLLBACKWINDOW, and otherwise 24 hours.
+    /// </remarks>
+    public TimeSpan? RollbackWindow { get; set; }
+
     private string? CheckBackups()
     {
         if (BackupIntervalMs < 1_000)

@@ -37,6 +37,7 @@ public sealed partial class QuorateOptions
         ?? CheckBackups()
         ?? PortSettings.Check(this)
         ?? SecretSettings.Check(this)
+        ?? RollbackSetting.Check(this)
         ?? Hosting.AuthenticationSettings.Check(this);
 
     private string? CheckAddresses()

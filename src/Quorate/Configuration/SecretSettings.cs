@@ -1,4 +1,3 @@
-using System.Collections;
 using Quorate.Hosting;
 using Quorate.Wire.Tls;
 using static Quorate.Settings;
@@ -62,15 +61,7 @@ internal static class SecretSettings
         !OpensPeerPort(options) && (options.Secret.Length + options.ClusterSecret.Length > 0 || OpenPorts.ChecksPeers(options));
 
     /// <summary>Takes each of these settings that is still empty from its environment variable.</summary>
-    public static void ReadEnvironment(QuorateOptions options)
-    {
-        var variables = Environment
-            .GetEnvironmentVariables()
-            .Cast<DictionaryEntry>()
-            .Select(static e => KeyValuePair.Create((string)e.Key, (string?)e.Value ?? ""));
-        string[] empty = [.. All.Where(setting => setting.Get(options).Length == 0).Select(static setting => setting.Name)];
-        new SettingsReader(options).Apply(EnvironmentSettings.Of(variables).Where(given => empty.Contains(Find(given.Name)?.Name)));
-    }
+    public static void ReadEnvironment(QuorateOptions options) => EnvironmentSettings.FillEmpty(options, All);
 
     /// <summary>Returns the first error, or null. It never contains a secret.</summary>
     public static string? Check(QuorateOptions options) =>

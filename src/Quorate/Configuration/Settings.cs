@@ -25,6 +25,9 @@ public sealed record Setting(
     /// <summary>Whether the setting applies only to <c>quorate serve</c>, and not to embedded members.</summary>
     internal bool IsServeOnly { get; init; }
 
+    /// <summary>Whether any other source is refused, because the previous release would not start with the setting there.</summary>
+    internal bool IsEnvironmentOnly { get; init; }
+
     /// <summary>Whether the value must never be displayed.</summary>
     internal bool IsSecret { get; init; }
 
@@ -388,6 +391,7 @@ public static class Settings
             (o, v) => o.BackupRetention = v,
             o => o.BackupRetention
         ),
+        RollbackSetting.Setting,
         Text(
             "record",
             "DIR",

@@ -35,6 +35,11 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         {
             if (Settings.Find(given.Name) is not { } setting)
                 HandleUnknown(given, isOurs);
+            else if (setting.IsEnvironmentOnly && given.Source != EnvironmentSettings.Source)
+                throw new QuorateConfigurationException(
+                    $"{given.DisplayName} ({given.Source}) would keep release 0.4.0 from starting after a rollback: remove it, and set the "
+                        + $"environment variable {setting.EnvironmentName} instead"
+                );
             else if (embedded && setting.IsServeOnly)
                 _serveOnly.Add(given.DisplayName);
             else if (IsLeftEmpty(setting, given))

@@ -197,6 +197,9 @@ public sealed record MemberStatus
     /// <summary>Gets the number of voters that the autopilot maintains, or <see langword="null"/> if this is no member with one.</summary>
     public int? VoterTarget { get; init; }
 
+    /// <summary>Gets whether the cluster can be rolled back, or <see langword="null"/> if this member does not report that.</summary>
+    public RollbackStatus? Rollback { get; init; }
+
     /// <summary>Gets a value indicating whether the member is in a quorum, is caught up and serves clients.</summary>
     public required bool Serving { get; init; }
 

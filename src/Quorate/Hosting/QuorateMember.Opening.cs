@@ -289,6 +289,7 @@ public sealed partial class QuorateMember : IRunnable
             ClientAddress = PortSettings.PlainAddress(Options),
             HttpAddress = Http,
             FormWithQuorum = Options.FormWithQuorum,
+            Rollback = RollbackSetting.Of(Options),
             ReadOnlyAfterMicros = Options.Compatibility.ReadOnlyMode ? Math.Max(Options.TickTime, 2000) * Instant.MicrosPerMilli : null,
             ClientPortTls = Options.Compatibility.TlsOnClientPort ? secure : null,
             ClientPortKeys = keyed,

@@ -129,6 +129,7 @@ public sealed partial class QuorateMember : IServed
     /// <inheritdoc/>
     public void Start()
     {
+        EnvironmentSettings.FillEmpty(Options, [RollbackSetting.Setting]);
         if (Options.Check() is { } wrong)
             throw new QuorateConfigurationException(wrong);
         if (!GroupProtocol.Names.Contains(Options.Protocol))
@@ -277,6 +278,24 @@ public sealed partial class QuorateMember : IServed
             voters.ToString(CultureInfo.InvariantCulture),
             (member, answer) => member.Managed!.Autopilot.Target.Set(voters, answer),
             cancellationToken
+        );
+
+    /// <summary>Ends the rollback window, even if it is held. The previous release can no longer run the cluster afterward.</summary>
+    /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
+    /// <exception cref="QuorateException">A member is unreachable or runs an older release, or this member is not serving.</exception>
+    public Task FinishUpgradeAsync(CancellationToken cancellationToken = default) =>
+        AuditLog.RecordAsync(
+            _audit,
+            "upgrade finish",
+            "",
+            ExecuteAsync(
+                (member, answer) =>
+                {
+                    _recording?.Ask(RecordAsk.FinishUpgrade);
+                    answer(member.Rules.Window!.Finish());
+                },
+                cancellationToken
+            )
         );
 
     /// <summary>Approves a membership change of a PBFT cluster.</summary>
@@ -513,6 +532,7 @@ public sealed partial class QuorateMember : IServed
             Origin = member.Options.Instance?.Clusters.Sighting is { Origin: not 0 and var origin } ? Wire.ClusterIds.Format(origin) : null,
             AutopilotPaused = member.Managed?.IsPaused,
             VoterTarget = member.Managed?.Autopilot.Target.Voters,
+            Rollback = formed ? RollbackStatus.Of(member, _clock.Now) : null,
             WithoutVote = [.. health.WithoutVote.Select(static id => (int)id.Value)],
         };
     }

@@ -8,7 +8,8 @@ namespace Quorate.Http;
 
 /// <summary>
 /// The administration routes of a <see cref="QuorateMember"/>: GET /api/members; POST /api/members/ add, remove, keep, promote, voters,
-/// approve, keys and accept-loss; POST /api/transfer; and POST /api/autopilot/ pause, resume and voters.
+/// approve, keys and accept-loss; POST /api/transfer; POST /api/autopilot/ pause, resume and voters; and
+/// POST /api/upgrade/finish.
 /// </summary>
 internal sealed class AdminApi(QuorateMember member)
 {
@@ -25,6 +26,7 @@ internal sealed class AdminApi(QuorateMember member)
             LeaderRoute("/api/autopilot/pause", (_, stop) => member.PauseAutopilotAsync(stop)),
             LeaderRoute("/api/autopilot/resume", (_, stop) => member.ResumeAutopilotAsync(stop)),
             LeaderRoute("/api/autopilot/voters", (query, stop) => member.SetVoterTargetAsync(VoterCount(query["count"].ToString()), stop)),
+            LeaderRoute("/api/upgrade/finish", (_, stop) => member.FinishUpgradeAsync(stop)),
             LocalRoute("accept-loss", async context =>
             {
                 var accepting = member.AcceptLossAsync(Indexes(context.Request.Query), context.RequestAborted);

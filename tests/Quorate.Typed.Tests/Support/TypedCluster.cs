@@ -26,7 +26,8 @@ internal sealed class TypedCluster
         AccessGate? gate = null,
         bool watchesPeers = false,
         long interestMillis = 70 * 60 * 1000,
-        long turnWork = Limits.TurnWork
+        long turnWork = Limits.TurnWork,
+        TestRelease? release = null
     )
     {
         var storeLimits = new RowStoreLimits
@@ -37,7 +38,18 @@ internal sealed class TypedCluster
         };
         for (byte id = 1; id <= members; id++)
             Members.Add(
-                new TypedMember(Network, id, members, limits ?? new ServingLimits(), id != old, storeLimits, gate, watchesPeers, turnWork)
+                new TypedMember(
+                    Network,
+                    id,
+                    members,
+                    limits ?? new ServingLimits(),
+                    id != old,
+                    storeLimits,
+                    gate,
+                    watchesPeers,
+                    turnWork,
+                    release
+                )
             );
         Network.Until(() => Members.TrueForAll(m => m.Member.Formed && m.Member.Sessions.Serving));
     }
@@ -51,6 +63,14 @@ internal sealed class TypedCluster
     public TypedMember Follower => Members.Find(m => m.Alive && !m.Member.Sessions.Leading)!;
 
     private int _endpoints;
+
+    /// <summary>Kills a member, and starts an empty one of a release in its place.</summary>
+    public TypedMember Replace(int id, TestRelease release)
+    {
+        this[id].Kill();
+        Network.Run(1);
+        return Members[id - 1] = new(Network, (byte)id, Members.Count, this[id].Limits, true, new RowStoreLimits(), null, release: release);
+    }
 
     public RawClient Dial(TypedMember at) => new(Network, Network.Open($"c{++_endpoints}:1"), at);
 

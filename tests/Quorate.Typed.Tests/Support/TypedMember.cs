@@ -40,16 +40,18 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
         RowStoreLimits storeLimits,
         AccessGate? gate,
         bool watchesPeers = false,
-        long turnWork = Kernel.Limits.TurnWork
+        long turnWork = Kernel.Limits.TurnWork,
+        TestRelease? release = null
     )
     {
         _gate = gate ?? new AccessGate();
-        _hasRealPrimitives = gate is not null;
+        _hasRealPrimitives = gate is not null || release is not null;
         Machine = new(new DataTree(), new RowStore(_hasRealPrimitives ? PrimitiveKinds.All() : Primitives(), storeLimits));
         Id = id;
         Limits = limits;
         _knowsTyped = knowsTyped;
-        _random = new Prng(id);
+        Release = release;
+        _random = new Prng(release is null ? id : (ulong)network.Now.Micros << 8 | id);
         _peers = network.Open($"m{id}:1", new TurnStart(this));
         _clients = network.Open($"m{id}:2181", this);
         Member = new Member(
@@ -61,6 +63,7 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
                 ClientAddress = $"m{id}:2181",
                 CheckInvariants = true,
                 TurnWork = turnWork,
+                Rollback = release?.Rollback,
                 Storage = new StorageOptions
                 {
                     DataDirectory = "nowhere",
@@ -84,9 +87,12 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
             this
         );
         Member.Start(network.Now);
+        if (release is { IsLatest: false })
+            Member.Facts.Release = null;
     }
 
     public byte Id { get; }
+    public TestRelease? Release { get; }
     public Member Member { get; }
     public ServingLimits Limits { get; }
     public PartitionStateMachine Machine { get; }
@@ -142,7 +148,7 @@ internal sealed class TypedMember : ITurnHandler, INetwork, IEventLog, IRandomSo
 
     public IStateMachine CreateMachine() => Machine;
 
-    public ulong Features => _knowsTyped ? MemberFeatures.Typed | MemberFeatures.AllRules : 0;
+    public ulong Features => _knowsTyped ? MemberFeatures.Typed | (Release?.Features ?? MemberFeatures.AllRules) : 0;
 
     public ICatalog? CatalogOf(IStateMachine machine) => _hasRealPrimitives ? new CatalogView(Machine.Store) : null;
 

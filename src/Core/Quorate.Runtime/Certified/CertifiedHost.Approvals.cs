@@ -16,11 +16,11 @@ internal sealed partial class CertifiedHost
     /// Approves adding or replacing <paramref name="with"/>, or else removing <paramref name="without"/>. The answer reports the outcome
     /// once the approval is applied.
     /// </summary>
-    public void Approve(ConfiguredMember? with, ReplicaId without, WindowCapacity capacity, Action<ChangeFailure?, string> answer)
+    public void Approve(ConfiguredMember? with, ReplicaId without, Func<int, string?> validateSize, Action<ChangeFailure?, string> answer)
     {
         var latest = _state.Membership.Latest;
         var change = new KeyedChange(with, without);
-        if ((change.Validate(latest.Configuration) ?? change.ValidateGrowth(latest.Configuration, capacity)) is { } wrong)
+        if ((change.Validate(latest.Configuration) ?? change.ValidateGrowth(latest.Configuration, validateSize)) is { } wrong)
         {
             bool isApproved =
                 _state.Membership.Electorates is [.., var former, _] && change.Leads(former.Configuration, latest.Configuration);

@@ -1,4 +1,3 @@
-using Quorate.Runtime.Membership;
 using Quorate.Runtime.Signatures;
 
 namespace Quorate.Runtime.Certified;
@@ -31,7 +30,7 @@ internal readonly record struct KeyedChange(ConfiguredMember? With, ReplicaId Wi
         return KeyedGroup.RefusalOf(present.With(with).Members.Length);
     }
 
-    /// <summary>Returns why a member with this capacity could not restart after an addition, or <see langword="null"/>.</summary>
-    public string? ValidateGrowth(ClusterConfiguration present, WindowCapacity capacity) =>
-        With is not null && present.Find(With.Id) is null ? capacity.Validate(present.Members.Length + 1) : null;
+    /// <summary>Returns why a member could not restart after an addition, or <see langword="null"/>.</summary>
+    public string? ValidateGrowth(ClusterConfiguration present, Func<int, string?> validateSize) =>
+        With is not null && present.Find(With.Id) is null ? validateSize(present.Members.Length + 1) : null;
 }

@@ -24,7 +24,7 @@ internal sealed class AutopilotRows(SessionHost root, RulesMonitor rules, ICatal
     public void UpdateTarget(VoterTargetRow next, Action? done = null)
     {
         var present = catalog.VoterTarget;
-        if (next == present || client.IsPending(_update) || rules.Level < Since.VoterTarget)
+        if (next == present || client.IsPending(_update) || rules.InternalLevel < Since.VoterTarget)
             return;
         _update = client.Enqueue(
             GroupOperation.SetVoterTarget,
@@ -49,9 +49,9 @@ internal sealed class AutopilotRows(SessionHost root, RulesMonitor rules, ICatal
     private void Send(RulesLevel level, GroupOperation operation, Action<ByteWriter> arguments, Action<ChangeError?> answer)
     {
         var unknown = ChangeError.Unknown("the leader changed: repeat this command");
-        if (rules.Validate(level) is { } refusal)
+        if (rules.Request(level, "a change of the autopilot") is { } refusal)
             answer(ChangeError.Refused(refusal));
         else
-            client.Enqueue(operation, arguments, code => answer(code == AnswerCode.Done ? null : unknown), () => answer(unknown));
+            client.Enqueue(operation, arguments, code => answer(code == AnswerCode.Done ? null : unknown), () => answer(unknown), level);
     }
 }

@@ -66,13 +66,19 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
     /// <summary>Queues an operation on the catalog.</summary>
     /// <param name="heard">Receives the answer.</param>
     /// <param name="lost">Is called instead if the session breaks while the command is in flight.</param>
+    /// <param name="level">The level that an operator's command needs, if the member's own writes may not begin it.</param>
     /// <returns>The number of the command, for <see cref="IsPending"/> and <see cref="Answered"/>.</returns>
-    public long Enqueue(GroupOperation operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard = null, Action? lost = null) =>
-        Enqueue(PrimitiveKind.Groups, GroupRow.CatalogName, (byte)operation, arguments, heard, lost);
+    public long Enqueue(
+        GroupOperation operation,
+        Action<ByteWriter> arguments,
+        Action<AnswerCode>? heard = null,
+        Action? lost = null,
+        RulesLevel level = RulesLevel.Initial
+    ) => Enqueue(new(++_lastNumber, Encode(PrimitiveKind.Groups, GroupRow.CatalogName, (byte)operation, arguments), heard, lost, level));
 
     /// <summary>Queues an operation on a transaction that spans partitions. A command that is lost gets no answer.</summary>
     public long Enqueue(TransactionOperation operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard = null) =>
-        Enqueue(PrimitiveKind.Transaction, TransactionLog.Name, (byte)operation, arguments, heard, null);
+        Enqueue(new(++_lastNumber, Encode(PrimitiveKind.Transaction, TransactionLog.Name, (byte)operation, arguments), heard));
 
     public void Poll(Instant now)
     {
@@ -93,22 +99,20 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
         }
     }
 
-    private long Enqueue(
-        PrimitiveKind kind,
-        string name,
-        byte operation,
-        Action<ByteWriter> arguments,
-        Action<AnswerCode>? heard,
-        Action? lost
-    )
+    private long Enqueue(PendingCommand command)
+    {
+        _unsent.Enqueue(command);
+        return command.Number;
+    }
+
+    private static byte[] Encode(PrimitiveKind kind, string name, byte operation, Action<ByteWriter> arguments)
     {
         var w = new ByteWriter(256);
         w.Byte((byte)kind);
         w.Text(name);
         w.Byte(operation);
         arguments(w);
-        _unsent.Enqueue(new PendingCommand(++_lastNumber, w.Written.ToArray(), heard, lost));
-        return _lastNumber;
+        return w.Written.ToArray();
     }
 
     private void Open(Instant now)
@@ -130,7 +134,7 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
             var command = _unsent.Dequeue();
             _inFlight.Enqueue(command);
             var w = new ByteWriter(command.Bytes.Length + 24);
-            w.Int32(PrimitiveRequest.MarkerOf(rules.Level));
+            w.Int32(PrimitiveRequest.MarkerOf(command.Level > rules.InternalLevel ? command.Level : rules.InternalLevel));
             w.Int64(command.Number);
             w.Int64(Answered);
             w.Bytes(command.Bytes);
@@ -142,9 +146,7 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
     {
         var command = _inFlight.Dequeue();
         Answered = command.Number;
-        var r = new ByteReader(result);
-        r.Int64();
-        command.OnAnswer?.Invoke((AnswerCode)r.Byte());
+        command.OnAnswer?.Invoke(CommandResult.Is(result, command.Number) ? (AnswerCode)result[sizeof(long)] : AnswerCode.Invalid);
     }
 
     private void OnBroken(Link link)
@@ -158,7 +160,13 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
 
     private void OnClosed(Link link) => sessions.Gone(link);
 
-    private sealed record PendingCommand(long Number, byte[] Bytes, Action<AnswerCode>? OnAnswer, Action? Lost);
+    private sealed record PendingCommand(
+        long Number,
+        byte[] Bytes,
+        Action<AnswerCode>? OnAnswer,
+        Action? Lost = null,
+        RulesLevel Level = default
+    );
 
     /// <summary>The connection of one session.</summary>
     private sealed class Link(InternalClient client) : SessionConnection

@@ -105,6 +105,9 @@ internal sealed class Instance : ICardHandler, IDisposable
         return Settings.ReplacesLostCluster || !cluster.WasFormedBeside(seen);
     }
 
+    /// <summary>Determines whether another instance has the settings and the release that this one's cluster needs.</summary>
+    public bool CouldAdmit(InstanceCard card) => card.Kind.Fits(Kind) && Managed?.ValidateRelease(card) is null;
+
     public void AcceptCalls(Transport.FrameKind kind, Func<Connection, IConnectionOwner?> accept) => _port.Calls[kind] = accept;
 
     /// <summary>Forgets a cluster that an operator has retired, and of which this instance is no member (joining.md §8).</summary>
@@ -170,6 +173,15 @@ internal sealed class Instance : ICardHandler, IDisposable
         Mutants.Swap(Mutant.StoppingCandidateAdmitted, ref kind, card.Kind);
         return card with { IsDeparting = true, Kind = kind };
     }
+
+    /// <summary>An outdated instance gets a kind that it does not fit, because every release then stays unready and shows both kinds.</summary>
+    InstanceCard ICardHandler.CreateCard(string receiver) =>
+        View.Find(receiver)?.Card is { } theirs && Managed?.ValidateRelease(theirs) is not null
+            ? CreateCard() with
+            {
+                Kind = new($"{Kind} with the rules of {Releases.Describe(Managed.RulesInUse)}"),
+            }
+            : CreateCard();
 
     void ICardHandler.OnCard(string address, InstanceCard card) => View.OnCard(address, card, Directory.Directory, _now);
 

@@ -107,6 +107,21 @@ internal sealed class ManagedMember
         return isReplaced;
     }
 
+    public RulesLevel RulesInUse => _member.Rules.InUse;
+
+    /// <inheritdoc cref="OutdatedMembers.Validate"/>
+    public string? ValidateRelease(InstanceCard card)
+    {
+        string? reason = _member.Rules.Outdated.Validate(card.Rules);
+        Mutants.Swap(Mutant.OutdatedMemberAdmitted, ref reason, null);
+        return reason;
+    }
+
+    public IEnumerable<string> DescribeOutdatedCandidates() =>
+        _instance
+            .View.Answers.Where(card => card.Member is null && ValidateRelease(card) is not null)
+            .Select(card => $"the instance at {card.Address} is not admitted, because {ValidateRelease(card)}");
+
     public InstanceCard Describe(InstanceCard card) =>
         card with
         {

@@ -235,6 +235,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         return change switch
         {
             MembershipChange.Add when member is not null => $"member {id.Value} is in the configuration already",
+            MembershipChange.Add or MembershipChange.Promote when Levels?.Outdated.Describe(id) is { } outdated => outdated,
             MembershipChange.Add when ValidateGrowth(present.Members.Length + 1) is { } tooMany => tooMany,
             MembershipChange.Add when address.Length == 0 => "an address HOST:PORT is needed",
             MembershipChange.Add when LacksAddress => WithoutAddress(sessions.Self),
@@ -251,9 +252,13 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         };
     }
 
+    /// <summary>Explains why some member could not restart in a cluster of this size, or returns <see langword="null"/>.</summary>
+    public string? ValidateSize(int members) =>
+        capacity.Validate(members) ?? Levels?.Outdated.ValidateSize(sessions.Configuration, capacity, members);
+
     private string? ValidateGrowth(int members)
     {
-        if ((capacity.Validate(members) ?? WindowCapacity.ValidateCount(members)) is { } tooMany)
+        if ((ValidateSize(members) ?? WindowCapacity.ValidateCount(members)) is { } tooMany)
             return tooMany;
         if (members - 1 > store.Identity.MaxSeen)
             return $"this cluster may have at most {store.Identity.MaxSeen + 1} members, because the long addresses of its initial "

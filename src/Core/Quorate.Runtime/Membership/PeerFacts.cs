@@ -82,6 +82,9 @@ internal readonly record struct PeerFact(
 
     public Joining.ManagedFact Managed { get; init; }
 
+    /// <summary>Gets what it announces for upgrades, or <see langword="null"/> if its release does not.</summary>
+    public ReleaseFact? Release { get; init; }
+
     /// <summary>Gets its labels. They are empty if its release has no labels.</summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];
 }
@@ -121,6 +124,9 @@ internal static class MemberFeatures
 
     /// <summary>Gets the feature that announces a level above <see cref="RulesLevel.Initial"/>.</summary>
     public static ulong Of(RulesLevel level) => FirstLevel << ((int)level - 1);
+
+    /// <summary>Gets the highest level up to <see cref="RulesLevel.Latest"/> that features announce.</summary>
+    public static RulesLevel LevelOf(ulong features) => (RulesLevel)System.Numerics.BitOperations.PopCount(features & AllRules);
 }
 
 /// <summary>
@@ -189,6 +195,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         Managed = 49,
         StopStage = 56,
         JoinAdvice = 60,
+        Release = 61,
     }
 
     /// <summary>Derives the nonce of a process that starts now.</summary>
@@ -216,6 +223,9 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
     /// <summary>Gets or sets the sources of the directory facts.</summary>
     public (StaleDirectoryDetector Own, PeerDirectories Peers)? Directories { get; set; }
+
+    /// <summary>Gets or sets the source of <see cref="PeerFact.Release"/>, which changes with the time.</summary>
+    public Func<ReleaseFact>? Release { get; set; }
 
     /// <summary>Determines whether a peer is linked in both directions. Otherwise it cannot announce its facts.</summary>
     public bool IsLinked(ReplicaId peer) => mesh.IsUpBothWays(peer);
@@ -314,7 +324,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     public void Announce(ReplicaId peer)
     {
         var w = mesh.Begin(peer, FrameKind.Facts);
-        _dropped[peer.Value] = w is null && mesh.IsUp(peer);
+        _dropped[peer.Value] = w is null && (mesh.IsUp(peer) || mesh.ExclusionOf(peer) is not null);
         if (w is null)
             return;
         Write(w, Tag.ProcessNonce, _own.ProcessNonce);
@@ -362,6 +372,11 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             w.Byte((byte)Tag.Managed);
             _own.Managed.Write(w);
         }
+        if (Release is { } release)
+        {
+            w.Byte((byte)Tag.Release);
+            release().Write(w);
+        }
     }
 
     /// <summary>Reads a fact about the member's condition or its data directory.</summary>
@@ -376,6 +391,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             Tag.IsBehind => fact with { IsBehind = r.UInt64() != 0 },
             Tag.Autopilot => fact with { Autopilot = Text(ref r) },
             Tag.Managed => fact with { Managed = Joining.ManagedFact.Read(ref r) },
+            Tag.Release => fact with { Release = ReleaseFact.Read(ref r) },
             Tag.Need => fact with { Need = Text(ref r) },
             Tag.JoinAdvice when r.Remaining <= MaxAdviceBytes => fact with { JoinAdvice = Sanitize(r.Bytes(r.Remaining)) },
             _ => ReadDirectory(fact, tag, ref r),

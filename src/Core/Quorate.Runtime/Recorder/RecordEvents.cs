@@ -75,6 +75,7 @@ internal enum RecordAsk : byte
     OpenSession,
     WriteInSession,
     CloseSession,
+    FinishUpgrade,
 }
 
 /// <summary>Converts between membership changes and their recorded kinds.</summary>

@@ -104,7 +104,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             member.Seed,
             member.Notes
         );
-        _rules = new RulesMonitor(sessions, member.Facts, member.Store);
+        _rules = new RulesMonitor(sessions, member);
         var frontend = frontends.CreateFrontend(machine, sessions, member);
         sessions.SetFrontend(frontend);
         var membership = new Membership.Membership(sessions, member.Notes, Options.Windows, member.Store, ownAddress)
@@ -208,6 +208,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             _member!.Store.Poll(now); // completed disk I/O may make it due
         if (Partition.IsDue(now, 0))
             Partition.Poll(now);
+        Rules.Poll(now);
         _diskSpace!.Poll(now, Host!);
         if (_notifier!.Poll(now))
             _peersCurrent = false;
@@ -258,7 +259,11 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
 
     public string DescribeNeedOf(ReplicaId peer) => _member!.Health.Survey.DescribeNeedOf(peer);
 
-    public void OnFacts(ReplicaId peer, in PeerFact fact) => _messages?.OnFacts(peer, (fact.Features & MemberFeatures.Messages) != 0);
+    public void OnFacts(ReplicaId peer, in PeerFact fact)
+    {
+        _messages?.OnFacts(peer, (fact.Features & MemberFeatures.Messages) != 0);
+        Rules.OnFacts(peer, fact);
+    }
 
     public void OnLinkDown(Instant now, ReplicaId peer)
     {

@@ -81,11 +81,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
             bool lacks =
                 !IsSelf(m.Id)
                 && member.Facts.IsLinked(m.Id)
-                && (
-                    !member.Facts.Has(m.Id, MemberFeatures.Typed)
-                    || (hasGroups && !member.Facts.Has(m.Id, MemberFeatures.Groups))
-                    || !Rules.HasAnnounced(m.Id, Rules.InUse)
-                );
+                && (!member.Facts.Has(m.Id, MemberFeatures.Typed) || (hasGroups && !member.Facts.Has(m.Id, MemberFeatures.Groups)));
             if (!lacks)
             {
                 _linkedSince[id] = 0;
@@ -101,18 +97,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
     private void LogOutdated(byte id)
     {
         _logged[id] = true;
-        bool knowsTyped = member.Facts.Has(new ReplicaId(id), MemberFeatures.Typed);
-        if (knowsTyped && Rules.InUse > RulesLevel.Initial)
-        {
-            eventLog.Log(
-                LogEvent.MemberOutdated,
-                Severity.Warning,
-                $"member {id} runs an older release, but this cluster already requires release "
-                    + "0.2.0. Typed commands fail when that member is the leader or must execute them. Upgrade that member"
-            );
-            return;
-        }
-        if (knowsTyped)
+        if (member.Facts.Has(new ReplicaId(id), MemberFeatures.Typed))
         {
             eventLog.Log(
                 LogEvent.MemberOutdated,

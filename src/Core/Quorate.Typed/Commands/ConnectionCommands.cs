@@ -24,6 +24,9 @@ internal sealed class ConnectionCommands(TypedConnection client)
 
     private DelayedCommands? _delayed;
 
+    /// <summary>The numbers of the submitted requests, whose results arrive in this order.</summary>
+    private Queue<long>? _submitted;
+
     public bool HasDelayed => _delayed is { IsEmpty: false };
 
     /// <summary>Gets the highest command number that the session has used.</summary>
@@ -140,7 +143,14 @@ internal sealed class ConnectionCommands(TypedConnection client)
         if (_batch is null && client.Frontend.Cluster.Keys.IsByKey && client.Carrier is { } carrier)
             _batch = new(client, carrier);
         _batch?.OnWrite();
-        client.Sessions.Write(client, request.Written);
+        Submit(number, request.Written);
+    }
+
+    /// <summary>Submits a command, or a request of the member that has a reserved number.</summary>
+    public void Submit(long number, ReadOnlySpan<byte> request)
+    {
+        (_submitted ??= new()).Enqueue(number);
+        client.Sessions.Write(client, request);
     }
 
     /// <summary>Gets the author that a history needs from a command, or null if the command gets no origin.</summary>
@@ -156,7 +166,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     {
         if (command.Kind == PrimitiveKind.Sessions && SessionRequests.Validate(client, command) is { } invalid)
             return new(AnswerCode.Invalid, invalid);
-        if ((CheckGroupCommand(command) ?? CheckHistoryCommand(command) ?? CheckTtlCondition(command, asked)) is { } outdated)
+        if ((CheckGroupCommand(command) ?? CheckLevel(command, asked, request)) is { } outdated)
             return new(AnswerCode.Invalid, outdated);
         if (KeyPlacement.Check(client.Frontend.Cluster.Keys, ClientFrame.Command, asked) is { } misplaced)
             return misplaced;
@@ -189,13 +199,23 @@ internal sealed class ConnectionCommands(TypedConnection client)
         return request.Length <= client.Sessions.MaxRequestBytes;
     }
 
-    private string? CheckTtlCondition(in PrimitiveRequest command, in ClientRequest asked) =>
-        command.Level < Since.TtlConditions && asked.ChecksTtl() ? client.Frontend.Cluster.Rules.Validate(Since.TtlConditions) : null;
+    /// <summary>Checks that the level of a new feature can be used, which may end the rollback window and raise the command's level.</summary>
+    private string? CheckLevel(in PrimitiveRequest command, in ClientRequest asked, ByteWriter request)
+    {
+        var needed = command.Level == RulesLevel.Latest ? command.Level : LevelNeededBy(command, asked);
+        if (needed <= command.Level)
+            return null;
+        var rules = client.Frontend.Cluster.Rules;
+        string? refusal = rules.Request(needed, $"{asked.OperationName} \"{asked.AuditedName()}\" of session 0x{client.SessionId:x}");
+        request.PatchInt32(0, PrimitiveRequest.MarkerOf(rules.Level));
+        return refusal;
+    }
 
-    private string? CheckHistoryCommand(in PrimitiveRequest command) =>
-        command is { Kind: PrimitiveKind.Map, Operation: (byte)HistoryOperation.EnableHistory or (byte)HistoryOperation.PurgeHistory }
-            ? client.Frontend.Cluster.Rules.Validate(Since.MapHistory)
-            : null;
+    private static RulesLevel LevelNeededBy(in PrimitiveRequest command, in ClientRequest asked) =>
+        command.Level < Since.TtlConditions && asked.ChecksTtl() ? Since.TtlConditions
+        : command is { Kind: PrimitiveKind.Map, Operation: (byte)HistoryOperation.EnableHistory or (byte)HistoryOperation.PurgeHistory }
+            ? Since.MapHistory
+        : RulesLevel.Initial;
 
     /// <summary>Checks a command on partition groups against what this member knows of the others.</summary>
     private string? CheckGroupCommand(in PrimitiveRequest command)
@@ -221,8 +241,9 @@ internal sealed class ConnectionCommands(TypedConnection client)
     /// <summary>Answers an applied command, or makes it wait for a lock or a fence.</summary>
     public void OnApplied(long zxid, ReadOnlySpan<byte> result)
     {
-        var r = new ByteReader(result);
-        long number = r.Int64();
+        long number = _submitted!.Dequeue();
+        var r = new ByteReader(CommandResult.Is(result, number) ? result : CommandResult.Malformed(number));
+        r.Int64();
         if (number == FenceConfirmation.Number)
         {
             client.FenceWaits.OnApplied(zxid, r.Bytes(r.Remaining));

@@ -10,7 +10,7 @@ namespace Quorate.Typed.Fencing;
 /// Holds the requests of one connection whose fences are not confirmed yet (primitives.md §4). For each fence it obtains the floor from
 /// the lock's partition, writes the mark, and then answers a Mark or tells the client to send its request again.
 /// </summary>
-internal sealed class FenceWaits(FramedConnection client, ClientAccess access, ISessions sessions, ICluster cluster)
+internal sealed class FenceWaits(TypedConnection client, ClientAccess access, ISessions sessions, ICluster cluster)
 {
     /// <summary>The number of requests of one connection that may wait. More are refused as busy.</summary>
     internal const int MaxWaiting = 1024;
@@ -144,7 +144,7 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
                 Group = confirmation.Group,
             }.Write(w);
             _submitted.Enqueue(confirmation);
-            sessions.Write(client, w.Written);
+            client.Submit(FenceConfirmation.Number, w.Written);
         }
     }
 

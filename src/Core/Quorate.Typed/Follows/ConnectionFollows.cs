@@ -32,7 +32,7 @@ internal sealed class ConnectionFollows
     /// <summary>The last branch that was sent to the client.</summary>
     private uint _branch;
 
-    public ConnectionFollows(FramedConnection connection)
+    public ConnectionFollows(TypedConnection connection)
     {
         _client = connection;
         _feed = connection.Frontend.Feed;

@@ -5,7 +5,7 @@ namespace Quorate.Typed;
 
 /// <summary>Requests and renews the interests of one connection's follows, with one request in flight at a time (watches.md §2).</summary>
 /// <param name="settled">Receives each follow when its interest has been applied, or will not be requested.</param>
-internal sealed class InterestRequests(FramedConnection client, Action<RowFollow> settled)
+internal sealed class InterestRequests(TypedConnection client, Action<RowFollow> settled)
 {
     private readonly Queue<RowFollow> _waiting = new();
     private readonly List<RowFollow> _submitted = [];
@@ -53,7 +53,7 @@ internal sealed class InterestRequests(FramedConnection client, Action<RowFollow
         WatchInterests.BeginRequest(request);
         foreach (var follow in _submitted)
             request.UInt64(follow.History.Id);
-        client.Sessions.Write(client, request.Written);
+        client.Submit(WatchInterests.Number, request.Written);
     }
 
     public void OnWindowOpened()

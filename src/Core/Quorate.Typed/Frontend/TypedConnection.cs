@@ -444,6 +444,9 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     /// <summary>Does nothing: reads have their own read index, so none must be answered before a command is applied.</summary>
     public override void BeforeApply() { }
 
+    /// <inheritdoc cref="ConnectionCommands.Submit"/>
+    internal void Submit(long number, ReadOnlySpan<byte> request) => _commands.Submit(number, request);
+
     /// <summary>Receives the result of a command. An empty result means that the session has ended.</summary>
     public override void OnApplied(long zxid, ReadOnlySpan<byte> result)
     {

@@ -7,7 +7,7 @@ namespace Quorate.Typed;
 /// <summary>Connects the upkeep of a partition's rows to its member's budgets and clock.</summary>
 internal sealed class UpkeepHost(SessionHost sessions, ClientMemory memory, ICluster cluster) : IUpkeepHost
 {
-    public RulesLevel AnnouncedLevel => cluster.Rules.Level;
+    public RulesLevel AnnouncedLevel => cluster.Rules.InternalLevel;
 
     public long BudgetShare => sessions.Memory?.Account.ShareOf(sessions) ?? MemoryLimits.Max;
 

@@ -140,3 +140,21 @@ internal readonly ref struct PrimitiveRequest
         return IsMarker(marker) && r.Ok && number > 0 && name.Length <= MaxNameBytes && name.IsEmpty == (kind == PrimitiveKind.Session);
     }
 }
+
+/// <summary>The result of an applied command: Int64 its number; Byte its <see cref="AnswerCode"/>; the rest of the answer.</summary>
+internal static class CommandResult
+{
+    /// <summary>Determines whether bytes are the result of the command with this number.</summary>
+    public static bool Is(ReadOnlySpan<byte> result, long number) =>
+        result.Length > sizeof(long) && new ByteReader(result).Int64() == number;
+
+    /// <summary>Returns the result that replaces a malformed one, so that only its own command fails.</summary>
+    public static byte[] Malformed(long number)
+    {
+        var w = new ByteWriter(128);
+        w.Int64(number);
+        w.Byte((byte)AnswerCode.Invalid);
+        w.Text("the leader has misread this command: check that all members run the same release");
+        return w.Written.ToArray();
+    }
+}

@@ -385,6 +385,7 @@ internal static class OperationTable
             Http("/api/autopilot/pause", Permission.Manage, None, HttpVerb.Post);
             Http("/api/autopilot/resume", Permission.Manage, None, HttpVerb.Post);
             Http("/api/autopilot/voters", Permission.Manage, None, HttpVerb.Post);
+            Http("/api/upgrade/finish", Permission.Manage, None, HttpVerb.Post);
             Http("/api/transfer", Permission.Manage, None, HttpVerb.Post);
             Http("/api/members/keys", Permission.None, None, HttpVerb.Post); // it lists public keys
             Http("/api/login", Permission.None, None, HttpVerb.Get, HttpVerb.Head, HttpVerb.Post, HttpVerb.Delete);

@@ -90,7 +90,7 @@ internal sealed class Admissions(
     /// <summary>Determines whether a candidate would take the seat that this member gives it.</summary>
     private bool IsAdmissible(InstanceCard? card) =>
         card is { Member: null }
-        && card.Kind.Fits(instance.Kind)
+        && instance.CouldAdmit(card)
         && instance.Clusters.Rival is null
         && instance.MayJoin(instance.Clusters.Sighting!, card.Sighting)
         && instance.Settings.DescribeLoopbackMix(card.Address) is null

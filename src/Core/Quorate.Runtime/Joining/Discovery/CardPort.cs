@@ -5,7 +5,8 @@ namespace Quorate.Runtime.Joining;
 /// <summary>Receives the results of a <see cref="CardPort"/>.</summary>
 internal interface ICardHandler
 {
-    InstanceCard CreateCard();
+    /// <param name="receiver">The address under which <see cref="OnCard"/> reports the receiver's cards.</param>
+    InstanceCard CreateCard(string receiver);
 
     /// <param name="address">The address that was dialed, or the advertised one of a caller.</param>
     void OnCard(string address, InstanceCard card);
@@ -110,7 +111,7 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
         if (exchange.Address is null)
         {
             handler.OnCall(card);
-            SendCard(exchange.Connection!, dialed: "");
+            SendCard(exchange.Connection!, card.Address, isDialed: false);
         }
         exchange.Connection!.Close();
         return bytes.Length;
@@ -126,10 +127,10 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
         return bytes.Length;
     }
 
-    private void SendCard(Connection connection, string dialed)
+    private void SendCard(Connection connection, string receiver, bool isDialed)
     {
         int start = Frame.Begin(connection.Output, FrameKind.Card);
-        (handler.CreateCard() with { Dialed = dialed }).Write(connection.Output);
+        (handler.CreateCard(receiver) with { Dialed = isDialed ? receiver : "" }).Write(connection.Output);
         Frame.End(connection.Output, start);
         connection.Flush();
     }
@@ -165,7 +166,7 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
         public void OnConnected(Connection connection)
         {
             (Connection, IsConnected) = (connection, true);
-            port.SendCard(connection, address!);
+            port.SendCard(connection, address!, isDialed: true);
         }
 
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes) => port.Receive(this, bytes);

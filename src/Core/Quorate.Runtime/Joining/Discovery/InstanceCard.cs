@@ -50,6 +50,9 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
     /// <summary>Gets its state as a member, or <see langword="null"/> if it is a candidate.</summary>
     public MemberCard? Member { get; init; }
 
+    /// <summary>Gets the highest level that its release implements.</summary>
+    public RulesLevel Rules { get; init; } = RulesLevel.Latest;
+
     public ClientAccessCard Clients { get; init; } = new();
 
     /// <summary>Gets a value indicating whether everything that a receiver stores, commits or dials has a usable size.</summary>
@@ -79,6 +82,7 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
             Zone = r.Text(),
             Member = r.Bool() ? MemberCard.Read(ref r) : null,
             Clients = ClientAccessCard.Read(ref r),
+            Rules = Releases.Of030,
         };
         if (!r.AtEnd)
             card = card.ReadAdditions(ref r);
@@ -108,6 +112,7 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
         w.Text(Objection);
         w.Sized(Sighting?.Encode() ?? []);
         Member?.WriteAdditions(w);
+        w.Byte((byte)Rules);
     }
 
     /// <summary>Reads the fields that release 0.3.0 lacks.</summary>
@@ -120,6 +125,7 @@ internal sealed record InstanceCard(string ClusterName, ulong Directory, string 
             Objection = r.Text(),
             Sighting = ClusterSighting.Decode(r.Sized()),
             Member = Member?.ReadAdditions(ref r),
+            Rules = r.AtEnd ? Releases.Of040 : (RulesLevel)r.Byte(),
         };
 }
 

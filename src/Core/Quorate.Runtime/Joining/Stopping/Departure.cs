@@ -75,7 +75,7 @@ internal sealed class Departure(Instance instance, Member member, ManagedPeers p
     {
         bool IsUnlistedAndStays(InstanceCard card) =>
             !card.IsDeparting
-            && card.Kind.Fits(instance.Kind)
+            && instance.CouldAdmit(card)
             && (card.Member is null || card.Member.Cluster == member.ClusterId)
             && !Array.Exists(configuration.Members, m => m.Directory == card.Directory);
         bool hasSuccessor = !SeeksSuccessor || instance.View.Answers.Any(IsUnlistedAndStays);

@@ -37,7 +37,7 @@ internal sealed class PersistentStop(
             .Select(static m => (m.Directory, m.Id))
             .Concat(
                 instance
-                    .View.Answers.Where(card => card.Member is null && card.Kind.Fits(instance.Kind))
+                    .View.Answers.Where(card => card.Member is null && instance.CouldAdmit(card))
                     .Select(static card => (card.Directory, ReplicaId.None))
             )
             .DistinctBy(static other => other.Directory);

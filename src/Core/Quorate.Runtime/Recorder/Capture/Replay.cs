@@ -349,6 +349,9 @@ internal sealed class Replay
             case RecordAsk.AcceptLoss:
                 _member.Host!.AcceptLoss(new Instant(numbers[0], numbers[1]), numbers[2..], static (_, _) => { });
                 break;
+            case RecordAsk.FinishUpgrade:
+                _member.Rules.Window!.Finish();
+                break;
             case RecordAsk.Retire:
                 _member.Retire();
                 break;

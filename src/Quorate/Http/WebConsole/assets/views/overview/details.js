@@ -1,5 +1,5 @@
 import { h } from 'preact';
-import { bytes, count, duration, number, withRanges } from '../../lib/format.js';
+import { bytes, count, duration, number, sentence, withRanges } from '../../lib/format.js';
 import { href } from '../../lib/route.js';
 import { Badge, Card, Facts, Name } from '../../ui/layout.js';
 import { table } from '../../ui/table.js';
@@ -40,6 +40,7 @@ export function Details({ status }) {
     ['Sessions in the cluster', hasLog && number(status.sessions)],
     ['Client address', hasLog && status.zooKeeper],
     ['Version', status.version],
+    ['Rollback', status.rollback && sentence(status.rollback.summary)],
     ['Uptime of this member', duration(status.uptimeSeconds)],
     ['Safe to stop this member', hasLog && safety],
     ['Certificate expires', status.certificateExpiry?.slice(0, 10)],
