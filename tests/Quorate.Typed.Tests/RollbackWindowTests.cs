@@ -77,6 +77,7 @@ public class RollbackWindowTests
 
         client.Command(1, 0, PrimitiveKind.Map, "prices", (byte)HistoryOperation.EnableHistory, static w =>
         {
+            default(FenceMark).Write(w);
             w.Int32(5);
             w.Int64(86_400_000);
             w.Sized([]);

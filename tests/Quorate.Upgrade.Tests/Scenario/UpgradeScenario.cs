@@ -165,7 +165,7 @@ internal sealed partial class UpgradeScenario(int seed, EarlierRelease old, Earl
         if (!_cluster.Joins)
         {
             survivor.Stop();
-            _cluster.Run(survivor.Program, ["recover", "--data", survivor.Instance.Data, "--yes", .. SafetyOptions()]).AssertSuccess();
+            _cluster.Run(survivor.Program, ["recover", "--data", survivor.Instance.Data, "--yes", .. SafetyOptions()[..2]]).AssertSuccess();
             _load.Forgive(replicated);
             await StartNewClusterAsync(Members);
             return;
