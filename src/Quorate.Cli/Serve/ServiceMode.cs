@@ -21,7 +21,8 @@ internal static class ServiceMode
 
     private static int RunIn(string directory, Func<int> serve)
     {
-        Environment.CurrentDirectory = Directory.CreateDirectory(directory).FullName;
+        Storage.FileSystem.PrivateFiles.CreateDirectory(directory);
+        Environment.CurrentDirectory = Path.GetFullPath(directory);
         var log = new RollingLog(Path.Join(directory, "quorate.log"), MaxLogBytes);
         Console.SetOut(log);
         Console.SetError(log);

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Signatures;
+using Quorate.Storage.FileSystem;
 
 namespace Quorate.Commands;
 
@@ -87,7 +88,7 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
     /// <summary>Starts a member that stops when this process exits. <paramref name="under"/> is an optional wrapper command.</summary>
     public Process Start(int index, params IReadOnlyList<string> under)
     {
-        System.IO.Directory.CreateDirectory(directory);
+        PrivateFiles.CreateDirectory(directory);
         string[] command = [.. under, .. CommandProcess.Self, .. Arguments(index)];
         var start = new ProcessStartInfo(command[0], command[1..]);
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;

@@ -1,3 +1,4 @@
+using System.Text;
 using Quorate.Runtime;
 using Quorate.Runtime.Signatures;
 using Quorate.Shell;
@@ -30,11 +31,9 @@ internal static class LocalKeys
                 throw new CommandException($"cannot apply {other}: the keys file {file} was created without this setting");
             return;
         }
-        Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-        string part = file + ".part";
+        PrivateFiles.CreateDirectory(Path.GetDirectoryName(file)!);
         var members = Enumerable.Range(0, count).Select(i => CreateMember(i + 1, dataOf(i), storage, addressOf(i)));
-        File.WriteAllLines(part, rules.Concat(members));
-        FileNames.Move(part, file, overwrite: false);
+        AtomicFile.Write(file, Encoding.UTF8.GetBytes(string.Join('\n', rules.Concat(members)) + "\n"), overwrite: false);
     }
 
     /// <summary>Creates the key and directory of one member, and returns its line for the keys file.</summary>

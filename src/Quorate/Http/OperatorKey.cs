@@ -52,15 +52,8 @@ internal sealed class OperatorKey(string directory)
             if (System.IO.File.Exists(File) && System.IO.File.ReadAllText(File).Trim() is var found && IsKey(found))
                 return found;
             string made = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(KeyLength / 2));
-            string part = File + ".part";
             PrivateFiles.CreateDirectory(Path.GetDirectoryName(File)!);
-            var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows())
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            System.IO.File.Delete(part);
-            using (var file = new FileStream(part, options))
-                file.Write(Encoding.ASCII.GetBytes(made + "\n"));
-            FileNames.Move(part, File, overwrite: true);
+            AtomicFile.Write(File, Encoding.ASCII.GetBytes(made + "\n"));
             return made;
         }
     }

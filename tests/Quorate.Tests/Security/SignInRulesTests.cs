@@ -70,8 +70,8 @@ public sealed class SignInRulesTests : IDisposable
     [Fact]
     public void Users_sign_in_and_out_when_no_file_can_be_written()
     {
-        Directory.CreateDirectory(Key.File + ".part");
-        Directory.CreateDirectory(Path.Join(_directory.Path, SignOuts.FileName + ".part"));
+        Directory.CreateDirectory(Key.File);
+        Directory.CreateDirectory(Path.Join(_directory.Path, SignOuts.FileName));
         var tokens = Restart();
         string token = tokens.Issue(UserOf("ann")).Token;
         Assert.NotNull(tokens.Verify(token));

@@ -35,6 +35,15 @@ internal sealed class AtomicFile : IDisposable
 
     public FileStream Stream { get; }
 
+    /// <summary>Writes a small file in one step.</summary>
+    /// <inheritdoc cref="Commit"/>
+    public static void Write(string path, ReadOnlySpan<byte> bytes, bool overwrite = true)
+    {
+        using var file = new AtomicFile(path);
+        file.Stream.Write(bytes);
+        file.Commit(overwrite);
+    }
+
     /// <summary>Syncs the file and gives it its final name.</summary>
     /// <param name="overwrite">Whether to replace an existing file instead of failing.</param>
     public void Commit(bool overwrite = true)

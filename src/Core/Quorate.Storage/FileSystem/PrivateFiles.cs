@@ -6,18 +6,20 @@ internal static class PrivateFiles
     public const UnixFileMode FileMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
 
-    /// <summary>Creates the directory and its missing parents with mode 0700. Existing directories keep their mode.</summary>
+    /// <summary>Creates the directory and its missing parents durably, with mode 0700. Existing directories keep their mode.</summary>
     public static void CreateDirectory(string directory)
     {
-        if (OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(directory);
+        directory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+        if (Directory.Exists(directory))
             return;
-        }
-        // The framework applies the mode only to the last directory of a path.
-        if (Path.GetDirectoryName(Path.GetFullPath(directory)) is { } parent && !Path.Exists(parent))
+        string? parent = Path.GetDirectoryName(directory);
+        if (parent is not null && !Path.Exists(parent))
             CreateDirectory(parent);
-        Directory.CreateDirectory(directory, FileMode | UnixFileMode.UserExecute);
+        if (OperatingSystem.IsWindows())
+            Directory.CreateDirectory(directory);
+        else
+            Directory.CreateDirectory(directory, FileMode | UnixFileMode.UserExecute);
+        SyncParent(parent!);
     }
 
     /// <summary>Removes the permissions of other users from a directory, if it exists. Its group keeps its permissions.</summary>
@@ -28,5 +30,21 @@ internal static class PrivateFiles
         var mode = File.GetUnixFileMode(directory);
         if ((mode & Others) != 0)
             File.SetUnixFileMode(directory, mode & ~Others);
+    }
+
+    private static void SyncParent(string parent)
+    {
+        try
+        {
+            DurableSync.Directory(parent);
+        }
+        catch (DiskException failure) when (failure.Failure == DiskFailure.Denied)
+        {
+            return; // a directory that may be written but not read cannot be synced
+        }
+        catch (DiskException failure)
+        {
+            throw new IOException(failure.Message, failure);
+        }
     }
 }

@@ -67,17 +67,9 @@ internal sealed class SignOuts(string directory)
 
     private bool TrySave(string text)
     {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = PrivateFiles.FileMode;
         try
         {
-            using (var file = new FileStream(_path + ".part", options))
-            {
-                file.Write(Encoding.UTF8.GetBytes(text));
-                file.Flush(flushToDisk: true);
-            }
-            FileNames.Move(_path + ".part", _path, overwrite: true);
+            AtomicFile.Write(_path, Encoding.UTF8.GetBytes(text));
             return true;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

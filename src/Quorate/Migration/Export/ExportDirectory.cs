@@ -30,7 +30,7 @@ internal sealed class ExportDirectory(string dataDir)
         string myId = Path.Combine(dataDir, "myid");
         try
         {
-            CreatePrivate(partial);
+            PrivateFiles.CreateDirectory(partial);
             WriteFile(Path.Combine(partial, SnapshotWriter.FileName(position.Zxid)), writeSnapshot);
             WriteNumber(Path.Combine(partial, "currentEpoch"), position.CurrentEpoch);
             WriteNumber(Path.Combine(partial, "acceptedEpoch"), position.AcceptedEpoch);
@@ -52,18 +52,6 @@ internal sealed class ExportDirectory(string dataDir)
 
     private static bool Contains(string folder, string pattern) =>
         Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder, pattern).Any();
-
-    private static void CreatePrivate(string folder)
-    {
-        if (Directory.Exists(folder) || Path.GetDirectoryName(folder) is not { } parent)
-            return;
-        CreatePrivate(parent);
-        if (OperatingSystem.IsWindows())
-            Directory.CreateDirectory(folder);
-        else
-            Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        DurableSync.Directory(parent);
-    }
 
     private static void WriteNumber(string path, long number) =>
         WriteFile(path, file => file.Write(Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture))));

@@ -17,13 +17,7 @@ internal static class RecordKeys
         if (Path.GetDirectoryName(Path.GetFullPath(file)) is { Length: > 0 } folder)
             PrivateFiles.CreateDirectory(folder);
         byte[] key = RandomNumberGenerator.GetBytes(RecordFormat.KeyBytes);
-        string part = file + ".part";
-        using (var made = RecordRing.Create(part))
-        {
-            made.Write(key);
-            DurableSync.File(made);
-        }
-        FileNames.Move(part, file, overwrite: false);
+        AtomicFile.Write(file, key, overwrite: false);
         return key;
     }
 

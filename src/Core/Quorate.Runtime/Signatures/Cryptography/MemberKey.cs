@@ -52,21 +52,14 @@ internal sealed class MemberKey
     {
         RefuseAnother(dataDirectory);
         string path = PathIn(dataDirectory);
-        string part = path + ".part";
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         string pem = pair.ExportPkcs8PrivateKeyPem() + "\n";
         try
         {
             PrivateFiles.CreateDirectory(Path.GetDirectoryName(path)!);
-            using (var file = new FileStream(part, OwnerOnlyOptions()))
-            {
-                file.Write(System.Text.Encoding.ASCII.GetBytes(pem));
-                DurableSync.File(file);
-            }
-            FileNames.Move(part, path, overwrite: false);
-            DurableSync.Directory(Path.GetDirectoryName(path)!);
+            AtomicFile.Write(path, System.Text.Encoding.ASCII.GetBytes(pem), overwrite: false);
         }
-        catch (Exception no) when (no is DiskException or IOException or UnauthorizedAccessException)
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
             throw new StorageRefusal($"the member's key cannot be written: {no.Message}");
         }
@@ -147,13 +140,5 @@ internal sealed class MemberKey
     {
         var q = pair.ExportParameters(includePrivateParameters: false).Q;
         return PublicKey.Of([.. q.X!, .. q.Y!]);
-    }
-
-    private static FileStreamOptions OwnerOnlyOptions()
-    {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        return options;
     }
 }
