@@ -53,6 +53,8 @@ public class MutantTests
         [Mutant.SnapshotNotReadBack] =
             new SnapshotPublishingTests().A_snapshot_corrupted_between_its_sync_and_its_verification_is_not_stored,
         [Mutant.InstalledWithoutSwitch] = new SnapshotRecoveryTests().An_installed_snapshot_without_a_durable_switch_is_removed,
+        [Mutant.JournalEndUnchecked] = static () =>
+            new LostFileTests().A_journal_that_ends_before_the_position_in_the_history_file_is_refused(isDeleted: true),
         [Mutant.IdentityOneSlot] = new IdentityTests().A_bad_slot_never_hides_a_run_that_was_used,
         [Mutant.MappedOutlivesItsMachine] = new MappedStoreTests().After_a_power_failure_the_mapped_store_is_empty_and_has_a_new_id,
     };

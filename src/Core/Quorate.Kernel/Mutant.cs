@@ -137,6 +137,7 @@ enum Mutant
     InstalledWithoutSwitch,
     SnapshotReplacedEarly,
     IdentityOneSlot,
+    JournalEndUnchecked,
     RowEncodedLate,
     BornRowEncoded,
     FormedByQuorum,

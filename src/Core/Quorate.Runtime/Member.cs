@@ -164,6 +164,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         {
             EntriesAreVotes = _options.Protocol.EntriesAreVotes,
             ProcessNonce = PeerFacts.NonceOf(now),
+            ExpectsSnapshot = OfflineSnapshots.WasWritten,
         };
         _store = MemberStore.Open(Disk, storage, Seed, Notes);
         var identity = _store.Identity;

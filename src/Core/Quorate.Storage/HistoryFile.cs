@@ -41,6 +41,12 @@ internal sealed class HistoryFile
     /// <summary>Gets the positions of the latest starts, oldest first.</summary>
     public StartPosition[] Starts { get; private set; } = [];
 
+    /// <summary>Gets the batch that was durable when the loaded file was written, or 0. Recovery must find it (storage.md §2.6).</summary>
+    internal ulong LastBatch { get; private set; }
+
+    /// <summary>Gets or sets the journal whose position each write records.</summary>
+    internal Journal? Journal { get; set; }
+
     /// <summary>Gets the size of all records.</summary>
     public int RecordBytes => _records.Values.Sum(static record => record.Length);
 
@@ -137,6 +143,7 @@ internal sealed class HistoryFile
             receipt.Write(w);
         }
         Replaced.Write(w);
+        w.UInt64(Journal?.DurableNumber ?? 0);
     }
 
     private bool Read(ref ByteReader r)
@@ -157,6 +164,7 @@ internal sealed class HistoryFile
         for (int left = r.Count(1 + ProgressReceipt.Bytes); left > 0; left--)
             Receipts[r.Byte()] = ProgressReceipt.Read(ref r);
         Replaced.Read(ref r);
+        LastBatch = r.AtEnd ? 0 : r.UInt64(); // release 0.4.0 neither writes nor reads it
         return r.Ok;
     }
 

@@ -149,6 +149,12 @@ internal sealed class JoinDirectory : IDisposable
         var identity = IdentityFile.Inspect(_disk, _options.DataDirectory, _options.Level);
         if (identity is null)
         {
+            if (Directory == 0) // the instance knows of no cluster, and would form an empty one beside the data
+                StoreRoot.RefuseJournals(
+                    _disk,
+                    _options,
+                    _disk.ListDirectories(_root).Where(name => !_disk.Exists(StorePaths.FormerIdentity(_root, name)))
+                );
             if (Directory == 0 || _isRemoved || _disk.List(StorePaths.Folder(_root, Directory)).Length > 0)
                 Renew(); // a directory id whose identity is gone may have voted
             return;

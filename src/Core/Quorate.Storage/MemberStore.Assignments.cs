@@ -10,12 +10,10 @@ internal sealed partial class MemberStore
     private SaveAssignmentsWork? _savingAssignments;
     private long _assignmentsAt;
     private GossipGroupFile? _gossipGroups;
-    private HistoryFile? _history;
 
     public required ReplicaAssignments Assignments { get; init; }
 
-    /// <summary>Gets the history file. The first call reads it, which a member does at start-up.</summary>
-    public HistoryFile History => _history ??= new HistoryFile(_disk, Folder, _eventLog);
+    public required HistoryFile History { get; init; }
 
     /// <summary>Reads the saved list of gossip groups. It is called once, at start-up.</summary>
     public GossipGroupFile OpenGossipGroups()

@@ -63,10 +63,9 @@ internal sealed partial class MemberStore
             _disk.Delete(StorePaths.FormerMappedMark(_root));
             return false;
         }
-        if (!_disk.Exists(MappedMark))
-            return true;
-        var mark = ReadMark();
-        if (mark.Directory != Identity.Mapped)
+        var mark = _disk.Exists(MappedMark) ? ReadMark() : default;
+        bool isMarked = mark.Directory == Identity.Mapped;
+        if (!isMarked && !HasCurrentMapped())
         {
             RemoveMapped();
             return true;
@@ -74,11 +73,17 @@ internal sealed partial class MemberStore
         var disk = new UnsyncedDisk(_disk) { IsShared = true };
         try
         {
-            if (ReadMappedIdentity(disk, mark.Run) is { } identity)
+            if (ReadMappedIdentity(disk, isMarked ? mark.Run : 0) is { } identity)
                 Mapped = Recover(disk, identity, isNew: false);
             else
                 RemoveMapped(); // its creation was interrupted before it promised anything, and the disk may be full now
             return true;
+        }
+        catch (StorageRefusal refusal) when (Opening.Options.IsRestored)
+        {
+            throw new StorageRefusal(
+                $"the restored data at storage level 'mapped' is lost: {refusal.Message}. Empty {DataDirectory}, and run `quorate restore` again"
+            );
         }
         catch (StorageRefusal refusal)
         {
@@ -89,6 +94,14 @@ internal sealed partial class MemberStore
             );
             return false;
         }
+    }
+
+    /// <summary>Determines whether the companion store has the current id, in which case only its marker was lost.</summary>
+    private bool HasCurrentMapped()
+    {
+        string path = StorePaths.Identity(MappedRoot);
+        using var identity = _disk.Exists(path) ? IdentityFile.Open(_disk, path) : null;
+        return identity?.Directory == Identity.Mapped;
     }
 
     /// <summary>

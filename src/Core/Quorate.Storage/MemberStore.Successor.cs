@@ -15,7 +15,7 @@ internal sealed partial class MemberStore
     /// </summary>
     public static MemberStore OpenHeld(IDisk disk, StorageOptions options, IRandomSource source, IEventLog eventLog)
     {
-        disk = AtLevel(disk, options.Level);
+        disk = AtLevel(disk, options);
         string root = StorePaths.Root(options);
         var identity = OpenIdentity(disk, root, options, source, out bool fresh);
         try
@@ -41,7 +41,7 @@ internal sealed partial class MemberStore
     {
         string root = StorePaths.Root(options),
             path = StorePaths.NextIdentity(root);
-        disk = AtLevel(disk, options.Level);
+        disk = AtLevel(disk, options);
         RemoveAttempt(disk, root, path);
         var identity = IdentityFile.Create(disk, root, path, options, source);
         try
@@ -62,7 +62,7 @@ internal sealed partial class MemberStore
     {
         string root = StorePaths.Root(options),
             present = StorePaths.Identity(root);
-        disk = AtLevel(disk, options.Level);
+        disk = AtLevel(disk, options);
         var former = IdentityFile.Inspect(disk, options.DataDirectory, options.Level)!;
         string kept = StorePaths.FormerIdentity(root, Path.GetFileName(StorePaths.Folder(root, former.Directory)));
         // First copy the former identity durably. A single rename then switches to the successor.

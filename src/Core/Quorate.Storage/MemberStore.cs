@@ -110,7 +110,7 @@ internal sealed partial class MemberStore : IDisposable
                     + $"it must be at least {min}, and a multiple of {Limits.BlockBytes}"
             );
         var given = disk;
-        disk = AtLevel(disk, options.Level);
+        disk = AtLevel(disk, options);
         string root = StorePaths.Root(options);
         StoreRoot.Create(disk, options, root);
         var held = TakeLock(disk, root);
@@ -139,11 +139,11 @@ internal sealed partial class MemberStore : IDisposable
         }
     }
 
-    private static IDisk AtLevel(IDisk disk, StorageLevel level) =>
-        level switch
+    private static IDisk AtLevel(IDisk disk, StorageOptions options) =>
+        options.Level switch
         {
             StorageLevel.Memory => new MemoryDisk(),
-            StorageLevel.Mapped => new UnsyncedDisk(disk),
+            StorageLevel.Mapped => new UnsyncedDisk(disk) { SyncedRoot = StorePaths.Root(options) },
             _ => disk,
         };
 
@@ -184,7 +184,7 @@ internal sealed partial class MemberStore : IDisposable
         IdentityWriter.SaveSeen();
         SaveAssignments();
         _gossipGroups?.Poll(now);
-        _history?.Poll(now);
+        History.Poll(now);
         Journal.Poll(now);
         Mapped?.Poll(now);
         TakeCompletions(); // a sync that ran inline on the event loop has already finished
@@ -205,7 +205,7 @@ internal sealed partial class MemberStore : IDisposable
         && !IdentityWriter.IsSaving
         && _savingAssignments is null
         && _gossipGroups is not { IsSaving: true }
-        && _history is not { IsSaving: true }
+        && !History.IsSaving
         && Mapped is not { IsClosed: false };
 
     /// <summary>
@@ -282,7 +282,7 @@ internal sealed partial class MemberStore : IDisposable
                 && !IdentityWriter.Complete(work)
                 && !CompleteAssignments(work)
                 && _gossipGroups?.Complete(work, _now) != true
-                && _history?.Complete(work, _now) != true
+                && !History.Complete(work, _now)
             )
                 Snapshots.Complete(work);
         }
@@ -314,15 +314,10 @@ internal sealed partial class MemberStore : IDisposable
     {
         fresh = !disk.Exists(StorePaths.Identity(root));
         if (fresh && options.Prepared)
-            throw LostPromisesError($"{options.DataDirectory} holds no identity file");
+            throw LostPromisesError($"{root} holds no identity file");
         if (fresh)
         {
-            // Without an identity, the owner and the promises of existing segments and snapshots are unknown (§6.1).
-            foreach (string name in disk.ListDirectories(root))
-                if (disk.List(StorePaths.Join(root, name)).Length > 0)
-                    throw new StorageRefusal(
-                        $"{root} holds a journal but no identity; restore {StorePaths.Identity(root)}, or empty {options.DataDirectory}"
-                    );
+            StoreRoot.RefuseJournals(disk, options, disk.ListDirectories(root));
             var made = IdentityFile.Create(disk, root, StorePaths.Identity(root), options, source);
             if (options.DerivedIdentity is { } own)
                 made.TakeFrom(own);
@@ -373,9 +368,15 @@ internal sealed partial class MemberStore : IDisposable
         disk.SyncDirectory(root);
         var assignments = ReplicaAssignments.Load(disk, StorePaths.Assignments(folder));
         if (former is not null)
-            assignments.TakeFrom(former);
+            assignments.TakeFrom(former, disk, folder);
+        var history = new HistoryFile(disk, folder, eventLog);
         var recovery = new JournalRecovery(disk, options, folder, identity.Key.ToArray()) { Assignments = assignments };
-        recovery.Read(identity.Begun);
+        recovery.Read(identity.Begun, history.LastBatch);
+        if (identity.KnowsGroups && recovery.HasGroups && !disk.Exists(StorePaths.Assignments(folder)))
+        {
+            recovery.CloseFiles();
+            throw ReplicaAssignments.Refusal(StorePaths.Assignments(folder), "missing");
+        }
         if (recovery.Unknown.Count > 0)
         {
             if (options.DerivedIdentity is null)
@@ -398,7 +399,16 @@ internal sealed partial class MemberStore : IDisposable
         snapshots.OpenAndSync();
         recovery.MakeDurable();
         var opening = journal.Load(recovery);
-        snapshots.Choose(recovery.Damage, assignments, opening);
+        try
+        {
+            snapshots.Choose(recovery.Damage, assignments, opening, identity);
+        }
+        catch (StorageRefusal)
+        {
+            journal.Dispose();
+            snapshots.Dispose();
+            throw;
+        }
         if (options.HasUnreplicatedRecords && recovery.Damage.Count > 0)
         {
             journal.Dispose();
@@ -419,9 +429,11 @@ internal sealed partial class MemberStore : IDisposable
         journal.WriteOpening(opening);
         identity.MarkBegun();
         journal.Partition(0);
+        history.Journal = journal;
         return new MemberStore(disk, root, held, identity, journal, snapshots, fresh, eventLog)
         {
             Assignments = assignments,
+            History = history,
             Opening = (options, source),
         };
     }

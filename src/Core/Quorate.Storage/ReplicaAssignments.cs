@@ -68,12 +68,15 @@ internal sealed class ReplicaAssignments
         return ++Version;
     }
 
-    /// <summary>Takes over the active assignments of a former directory whose journal is lost.</summary>
-    internal void TakeFrom(ReplicaAssignments former)
+    /// <summary>Takes over the active assignments of a former directory whose journal is lost, and saves them before a replica starts.</summary>
+    internal void TakeFrom(ReplicaAssignments former, IDisk disk, string folder)
     {
         foreach (var assignment in former.All)
             if (assignment.State != AssignmentState.Over)
                 Set(assignment with { Incarnation = 0, FirstBatch = 0 });
+        if (Saved < Version)
+            new SaveAssignmentsWork(folder, Encode(), Version).Run(disk);
+        Saved = Version;
     }
 
     internal bool IsOver(int partition) => Find(partition & ~PartitionLog.RecordsBit) is { State: AssignmentState.Over };
@@ -129,12 +132,15 @@ internal sealed class ReplicaAssignments
         var bytes = new byte[file.Length];
         int length = file.Read(0, bytes);
         if (length < 16 || !assignments.Decode(bytes.AsSpan(0, length)))
-            throw new StorageRefusal(
-                $"{path}, the list of this member's partitions, is damaged. Restore the file, or start with "
-                    + "an empty data directory; the data is then restored from the other members"
-            );
+            throw Refusal(path, "damaged");
         return assignments;
     }
+
+    internal static StorageRefusal Refusal(string path, string state) =>
+        new(
+            $"{path}, the list of this member's partitions, is {state}. Restore the file, or start with "
+                + "an empty data directory; the data is then restored from the other members"
+        );
 
     private bool Decode(ReadOnlySpan<byte> bytes)
     {

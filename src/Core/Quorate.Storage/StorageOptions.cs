@@ -99,6 +99,12 @@ internal sealed record StorageOptions
     /// (§2.4). By default it is not.
     /// </summary>
     public Func<LostJournal, bool>? IsSoleVoter { get; init; }
+
+    /// <summary>Gets the function that decides whether a log with only a promise must have a snapshot (§4.5). By default it need not.</summary>
+    public Func<IdentityFile, ReplicaAssignment?, Promise, bool>? ExpectsSnapshot { get; init; }
+
+    /// <summary>Gets whether this is the first start after a restore. A lost companion store is then refused, because no peer has its data.</summary>
+    public bool IsRestored { get; init; }
 }
 
 /// <summary>

@@ -1,12 +1,12 @@
 namespace Quorate.Storage;
 
-/// <summary>Creates the directory of a store durably.</summary>
+/// <summary>Creates the directory of a store durably, and checks that a new store may use it.</summary>
 internal static class StoreRoot
 {
     public static void Create(IDisk disk, StorageOptions options, string root)
     {
         disk.CreateDirectory(root);
-        if (options.Level != StorageLevel.Disk)
+        if (options.Level == StorageLevel.Memory)
             return;
         // The directories on the path to the identity must be durable too. If the parent is inaccessible, that is left to the operator.
         disk.SyncDirectory(options.DataDirectory);
@@ -20,5 +20,15 @@ internal static class StoreRoot
         {
             return;
         }
+    }
+
+    /// <summary>Refuses files in these folders of a store without an identity, because their owner and promises are unknown (§6.1).</summary>
+    public static void RefuseJournals(IDisk disk, StorageOptions options, IEnumerable<string> folders)
+    {
+        string root = StorePaths.Root(options);
+        if (folders.Any(name => disk.List(StorePaths.Join(root, name)).Length > 0))
+            throw new StorageRefusal(
+                $"{root} holds a journal but no identity; restore {StorePaths.Identity(root)}, or empty {options.DataDirectory}"
+            );
     }
 }

@@ -24,7 +24,10 @@ internal sealed class FirstStart(IDisk disk, RestoreDirectory directory) : IDisp
         if (File.Exists(directory.Done))
             DeleteSeeds(disk, directory); // the first start may have been killed
         if (!File.Exists(directory.Pending))
+        {
+            directory.EnsureComplete(disk);
             return null;
+        }
         var start = new FirstStart(disk, directory);
         try
         {
@@ -71,9 +74,9 @@ internal sealed class FirstStart(IDisk disk, RestoreDirectory directory) : IDisp
     {
         if (!File.Exists(directory.Pending))
             throw new StorageRefusal($"{directory.Data} is in use by another process");
-        _seeds = File.ReadAllLines(directory.Pending);
-        if (directory.Inspect(disk) is not { } restored || _seeds.Except(disk.List(directory.Seeds)).Any())
-            throw new StorageRefusal($"{directory.Data} lacks files of its restore. Empty it, and run `quorate restore` again");
+        directory.EnsureComplete(disk);
+        _seeds = disk.List(directory.Seeds);
+        var restored = directory.Inspect(disk)!;
         string level = restored.Level.ToString().ToLowerInvariant();
         if (level != options.Storage)
             throw new StorageRefusal(

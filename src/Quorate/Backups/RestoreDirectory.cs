@@ -68,6 +68,23 @@ internal sealed class RestoreDirectory(string data)
     public IdentityFile? Inspect(IDisk disk) =>
         IdentityFile.Inspect(disk, Data, StorageLevel.Disk) ?? IdentityFile.Inspect(disk, Data, StorageLevel.Mapped);
 
+    /// <summary>Throws <see cref="StorageRefusal"/> if a restore that no member has served lacks its identity, its marker or a seed.</summary>
+    public void EnsureComplete(IDisk disk)
+    {
+        if (FindDamage(disk) is { } damage)
+            throw new StorageRefusal($"{Data} lacks files of its restore: {damage}. Empty it, and run `quorate restore` again");
+    }
+
+    private string? FindDamage(IDisk disk)
+    {
+        string[] seeds = disk.List(Seeds);
+        if (!File.Exists(Pending))
+            return seeds.Length > 0 && !File.Exists(Done) ? $"{Pending} is missing" : null;
+        if (Inspect(disk) is null)
+            return $"the file identity is missing in {Path.Join(Data, "disk")} or {Path.Join(Data, "mapped")}";
+        return File.ReadAllLines(Pending).SequenceEqual(seeds) ? null : $"the files in {Seeds} are not those that {Pending} lists";
+    }
+
     /// <summary>Throws <see cref="StorageRefusal"/> unless the directory is missing, empty, or left by an interrupted restore.</summary>
     public void EnsureEmpty() => EnsureEmpty(wasInterrupted: File.Exists(Incomplete));
 

@@ -47,6 +47,7 @@ internal sealed class JoinHost
     public Instance Open(MemberLifecycle lifecycle, SocketNetwork network, INetwork? peers, IDisk disk, IEventLog eventLog)
     {
         new Recovery.RecoveryDirectory(_options.Data, eventLog).Complete(disk);
+        new Backups.RestoreDirectory(_options.Data).EnsureComplete(disk); // a candidate would form an empty cluster
         var directory = JoinDirectory.Open(disk, Storage, new SystemSeed());
         try
         {

@@ -322,6 +322,7 @@ public sealed partial class QuorateMember : IRunnable
                 MayResetDirectory = Runtime.Membership.Membership.OthersAreAQuorum,
                 IsSoleVoter = Runtime.Membership.Membership.IsAlone,
                 Prepared = _keyedIdentity is not null,
+                IsRestored = _firstStart is not null,
                 MaxEntryBytes = Options.EntryBytes,
             },
             Sessions = new SessionOptions

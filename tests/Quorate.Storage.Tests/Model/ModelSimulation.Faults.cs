@@ -136,7 +136,7 @@ public sealed partial class ModelSimulation
     private Analysis ReadJournal()
     {
         var recovery = new JournalRecovery(_disk, _options, Folder, _key);
-        recovery.Read(begun: true);
+        recovery.Read(begun: true, lastBatch: 0);
         var found = new List<FoundBatch>();
         foreach (var segment in recovery.Segments)
         {

@@ -3,7 +3,10 @@ using Quorate.Storage;
 
 namespace Quorate.Runtime.Bootstrap;
 
-/// <summary>Writes the states of recovered replicas as snapshots, one at a time. The caller polls the stores.</summary>
+/// <summary>
+/// Writes the states of recovered replicas as snapshots, one at a time, and makes each the start of its log (storage.md §4.5). The caller
+/// polls the stores, and closes them, which makes the journal's records durable.
+/// </summary>
 internal sealed class OfflineSnapshots
 {
     public const int SliceBytes = 1024 * 1024;
@@ -14,6 +17,20 @@ internal sealed class OfflineSnapshots
     private MemberStore _into = null!;
     private SnapshotWriter _writer = null!;
     private bool _finished;
+
+    /// <summary>
+    /// Determines whether a log without entries belongs to a snapshot that this class wrote. Releases up to 0.4.0 left only the promise in
+    /// the journal. The only voter of a new log receives no promise from others, so only a recovery can have skipped its terms.
+    /// </summary>
+    /// <param name="assignment">The assignment of a group's partition, or null for the root.</param>
+    public static bool WasWritten(IdentityFile identity, ReplicaAssignment? assignment, Promise promise)
+    {
+        if (promise.Term < RecoveryEpochs.RootJump)
+            return false;
+        var formed = assignment?.Formed
+            ?? (BootstrapRecord.Decode(identity.BootstrapState.Span) is { Import: null } root ? root.Configuration : null);
+        return formed is { VoterCount: 1 } && formed.IsVoter(identity.Self, identity.Directory);
+    }
 
     /// <summary>Writes the promise not to vote below the term, and queues the snapshot. Returns the ticket of the promise.</summary>
     public Ticket Add(OfflineReplica replica, MemberStore into, ulong term)
@@ -62,6 +79,9 @@ internal sealed class OfflineSnapshots
         {
             if (e.Kind != SnapshotEventKind.Stored)
                 throw new DiskException(DiskFailure.Broken, e.Reason);
+            var outbox = new Outbox();
+            outbox.PersistSwitch(e.Body, keepTail: false);
+            _into.Journal.Partition(replica.Number).Gather(outbox.Actions[0] with { Ticket = default }, default);
             _current = null;
         }
     }

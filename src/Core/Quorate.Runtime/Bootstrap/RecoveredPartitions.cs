@@ -4,8 +4,8 @@ namespace Quorate.Runtime.Bootstrap;
 
 /// <summary>
 /// Makes a stopped member the only voter of partitions that have lost their quorum, in its own store (partitions.md §4.7). The rest of
-/// the cluster keeps running. Each partition gets a promise above every term, and then a snapshot far beyond every log, which the
-/// next start takes as the beginning of its log. If this is interrupted, each partition is either recovered or still waits for it.
+/// the cluster keeps running. Each partition gets a promise above every term, and then a snapshot far beyond every log, which
+/// becomes the beginning of its log. If this is interrupted, each partition is either recovered or still waits for it.
 /// </summary>
 internal sealed class RecoveredPartitions : IDisposable
 {

@@ -133,6 +133,7 @@ internal sealed class Survivor : IDisposable
             DataDirectory = dataDirectory,
             Self = identity.Self,
             Level = identity.Level,
+            ExpectsSnapshot = OfflineSnapshots.WasWritten,
             EntriesAreVotes = GroupProtocol.Find(list.Protocol, new AgreementOptions())!.EntriesAreVotes,
         };
     }

@@ -1,7 +1,7 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// The disk of storage level mapped (storage.md §5). It skips all syncs, so data survives a crash of the process but not of the machine.
+/// The disk of storage level mapped (storage.md §5). It skips syncs, so data survives a crash of the process but not of the machine.
 /// </summary>
 internal sealed class UnsyncedDisk(IDisk disk) : IDisk
 {
@@ -10,6 +10,9 @@ internal sealed class UnsyncedDisk(IDisk disk) : IDisk
 
     /// <summary>Gets whether another store polls the underlying disk, and forwards this disk's completions.</summary>
     public bool IsShared { get; init; }
+
+    /// <summary>Gets the directory whose own files are still synced. It holds the identity, which must outlast a reboot.</summary>
+    public string? SyncedRoot { get; init; }
 
     /// <summary>Determines whether work was submitted through an unsynced disk.</summary>
     public static bool Owns(DiskWork work) => work is Unsynced;
@@ -26,7 +29,8 @@ internal sealed class UnsyncedDisk(IDisk disk) : IDisk
 
     public bool Exists(string path) => disk.Exists(path);
 
-    public IDiskFile Open(string path, bool create) => new File(disk.Open(path, create));
+    public IDiskFile Open(string path, bool create) =>
+        SyncedRoot is not null && StorePaths.IsIn(SyncedRoot, path) ? disk.Open(path, create) : new File(disk.Open(path, create));
 
     public void Rename(string from, string to) => disk.Rename(from, to);
 
@@ -34,7 +38,8 @@ internal sealed class UnsyncedDisk(IDisk disk) : IDisk
 
     public void SyncDirectory(string directory)
     {
-        // the page cache shows the name to the next process
+        if (directory == SyncedRoot) // elsewhere, it suffices that the page cache shows the name to the next process
+            disk.SyncDirectory(directory);
     }
 
     public IDisposable Lock(string directory) => disk.Lock(directory);

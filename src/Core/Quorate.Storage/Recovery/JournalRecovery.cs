@@ -46,8 +46,16 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
     public FoundBatch? Top { get; private set; }
     public bool TopIsTorn { get; private set; }
 
+    /// <summary>Gets whether the journal has records of a partition other than the root.</summary>
+    public bool HasGroups => Partitions.Keys.Any(static number => (number & ~PartitionLog.RecordsBit) != 0);
+
+    /// <summary>Gets a length that every segment exceeds, whatever the settings of earlier starts were (§1.1).</summary>
+    private long MinSegmentLength => 4L * Math.Min(options.MaxEntryBytes, Limits.MaxEntryBytes);
+
     /// <summary>Performs steps 1 to 3.</summary>
-    public void Read(bool begun)
+    /// <param name="begun">Whether the journal has been started.</param>
+    /// <param name="lastBatch">A batch that is known to have been durable, or 0.</param>
+    public void Read(bool begun, ulong lastBatch)
     {
         foreach (string name in disk.List(folder))
         {
@@ -56,6 +64,8 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
             string path = StorePaths.Join(folder, name);
             var file = disk.Open(path, create: false);
             _segments.Add(new Segment(number, path, file, (int)Math.Min(int.MaxValue, Math.Max(file.Length, options.SegmentBytes))));
+            if (file.Length < MinSegmentLength)
+                _unknown.Add(new StorageDamage(path, file.Length, -1, 0, 0, "a segment of the journal is truncated"));
         }
         foreach (var segment in _segments)
         {
@@ -82,6 +92,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
                 _unknown.Add(new StorageDamage(folder, 0, -1, 0, 0, problem));
             return;
         }
+        CheckEnd(lastBatch);
         CheckLastBatch();
         WalkDown();
 #if MUTANTS
@@ -96,6 +107,19 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         int bad = _live.Count(static b => !b.RegionIntact);
         if (bad > 0 && Partitions.Count > 0)
             _warnings.Add(Format($"{folder}: {bad} batches hold damaged entries; those that are still needed are reported separately"));
+    }
+
+    /// <summary>Detects that the newest segment is gone or cut short, which the remaining batches cannot show (§2.6).</summary>
+    private void CheckEnd(ulong lastBatch)
+    {
+        Mutants.Swap(Mutant.JournalEndUnchecked, ref lastBatch, 0ul);
+        if (Highest >= lastBatch)
+            return;
+        var (file, offset) = LocationOf(Highest + 1);
+        string problem =
+            Format($"the journal ends at batch {Highest} instead of {lastBatch}, so a segment is missing, truncated or older ")
+            + "(to give up the later writes, delete the files history and history.recent beside it, and run `quorate recover`)";
+        _unknown.Add(new StorageDamage(file, offset, -1, 0, 0, problem));
     }
 
     /// <summary>Discards the highest batch with a valid header if it is torn. No other batch can be torn (§2.1).</summary>

@@ -31,7 +31,8 @@ internal sealed partial class SnapshotStore
     /// <summary>
     /// Chooses each partition's newest intact file that is either local or named by a durable switch, and deletes the others.
     /// </summary>
-    internal void Choose(List<StorageDamage> damage, ReplicaAssignments assignments, RecoveryOpening opening)
+    /// <exception cref="StorageRefusal">A log that does not name its snapshot has lost it.</exception>
+    internal void Choose(List<StorageDamage> damage, ReplicaAssignments assignments, RecoveryOpening opening, IdentityFile identity)
     {
         foreach (var c in _candidates)
             if (assignments.IsOver(c.Partition))
@@ -68,6 +69,11 @@ internal sealed partial class SnapshotStore
                     Format($"partition {partition}: the snapshot at index {log.Map.BeginIndex} is missing, and the log depends on it")
                 );
             }
+            else if (log.Map.Last == 0 && _options.ExpectsSnapshot?.Invoke(identity, assignments.Find(partition), log.Promise) == true)
+                throw new StorageRefusal(
+                    $"{bad?.ToString() ?? Format($"partition {partition}: the snapshot is missing in {_folder}")}. It holds the data of a "
+                        + "restore or a recovery, and there is no other copy. Put the file back, or repeat that command on its source"
+                );
             if (bad is not null && log.BaseLost)
                 damage.Add(bad);
             else if (bad is not null)
