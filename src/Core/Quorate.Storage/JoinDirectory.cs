@@ -150,11 +150,7 @@ internal sealed class JoinDirectory : IDisposable
         if (identity is null)
         {
             if (Directory == 0) // the instance knows of no cluster, and would form an empty one beside the data
-                StoreRoot.RefuseJournals(
-                    _disk,
-                    _options,
-                    _disk.ListDirectories(_root).Where(name => !_disk.Exists(StorePaths.FormerIdentity(_root, name)))
-                );
+                StoreRoot.RefuseOrphanedJournal(_disk, _options, allowsFormer: true);
             if (Directory == 0 || _isRemoved || _disk.List(StorePaths.Folder(_root, Directory)).Length > 0)
                 Renew(); // a directory id whose identity is gone may have voted
             return;

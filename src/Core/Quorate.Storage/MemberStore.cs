@@ -317,7 +317,7 @@ internal sealed partial class MemberStore : IDisposable
             throw LostPromisesError($"{root} holds no identity file");
         if (fresh)
         {
-            StoreRoot.RefuseJournals(disk, options, disk.ListDirectories(root));
+            StoreRoot.RefuseOrphanedJournal(disk, options);
             var made = IdentityFile.Create(disk, root, StorePaths.Identity(root), options, source);
             if (options.DerivedIdentity is { } own)
                 made.TakeFrom(own);

@@ -22,11 +22,14 @@ internal static class StoreRoot
         }
     }
 
-    /// <summary>Refuses files in these folders of a store without an identity, because their owner and promises are unknown (§6.1).</summary>
-    public static void RefuseJournals(IDisk disk, StorageOptions options, IEnumerable<string> folders)
+    /// <summary>Refuses a store that has a journal but no identity, because the journal's owner and promises are unknown (§6.1).</summary>
+    /// <param name="allowsFormer">Whether to ignore the journals that were set aside together with their identities.</param>
+    public static void RefuseOrphanedJournal(IDisk disk, StorageOptions options, bool allowsFormer = false)
     {
         string root = StorePaths.Root(options);
-        if (folders.Any(name => disk.List(StorePaths.Join(root, name)).Length > 0))
+        bool IsOrphaned(string name) =>
+            disk.List(StorePaths.Join(root, name)).Length > 0 && !(allowsFormer && disk.Exists(StorePaths.FormerIdentity(root, name)));
+        if (!disk.Exists(StorePaths.Identity(root)) && disk.ListDirectories(root).Any(IsOrphaned))
             throw new StorageRefusal(
                 $"{root} holds a journal but no identity; restore {StorePaths.Identity(root)}, or empty {options.DataDirectory}"
             );

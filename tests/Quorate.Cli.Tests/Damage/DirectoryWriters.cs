@@ -60,6 +60,8 @@ internal sealed class DirectoryWriters(string program) : IDisposable
     {
         int session = count == 1 ? 2_000 : 4_000;
         string[] settings = [s_segments, $"storage={storage}", $"minSessionTimeout={session}", $"maxSessionTimeout={session}"];
+        if (joins)
+            settings = [.. settings, "formingDelayMs=1000"];
         _source = ProcessCluster.Create(
             count,
             new()
@@ -70,7 +72,15 @@ internal sealed class DirectoryWriters(string program) : IDisposable
             }
         );
         if (joins)
-            Source[0].Arguments = ["--join", $"127.0.0.1:{Source[0].PeerPort}", "--voters", "1", "--set", "formingDelayMs=1000"];
+            Source[0].Arguments =
+            [
+                "--join",
+                $"127.0.0.1:{Source[0].PeerPort}",
+                "--voters",
+                "1",
+                "--cluster-name",
+                WrittenCluster.ClusterName,
+            ];
         await Source.StartAllAsync();
         await using var client = QuorateClient.Create(Source.Servers);
         var written = await WrittenCluster.WriteAsync(client, diskReplicas);

@@ -6,6 +6,7 @@ namespace Quorate.Cli.Tests.Damage;
 internal sealed record WrittenCluster(DirectoryImage?[] Images, Dictionary<string, long> Versions)
 {
     public const string Root = "default";
+    public const string ClusterName = "shop";
     public const string Gossip = "gossip";
     public const string Mapped = "mapped";
     public const string Memory = "memory";
@@ -76,6 +77,6 @@ internal sealed record WrittenCluster(DirectoryImage?[] Images, Dictionary<strin
         if (!Joins)
             return;
         options.Join = options.Peer = $"127.0.0.1:{Ports.Free()}";
-        (options.Voters, options.FormingDelayMs) = (1, 1000);
+        (options.ClusterName, options.Voters, options.FormingDelayMs) = (ClusterName, 1, 1000);
     }
 }

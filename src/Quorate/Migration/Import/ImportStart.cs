@@ -67,6 +67,17 @@ internal sealed class ImportStart(IDisk disk, QuorateOptions options, IEventLog 
                 );
             return false;
         }
+        var level = Enum.Parse<StorageLevel>(options.Storage, ignoreCase: true);
+        if (options.Join.Length == 0) // a member that has lost its identity must not be advised to import again
+            StoreRoot.RefuseOrphanedJournal(
+                disk,
+                new()
+                {
+                    DataDirectory = _data,
+                    Self = ReplicaId.None,
+                    Level = level,
+                }
+            );
         if (_settings.Import && !isVersioned)
             return true;
         string? found =
