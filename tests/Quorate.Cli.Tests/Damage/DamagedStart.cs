@@ -69,7 +69,12 @@ internal sealed class DamagedStart(WrittenCluster written, FileDamage? damage) :
     private async Task<bool> HasExplainedAsync(QuorateMember member) =>
         member.Ended.IsCompleted
             ? Names((await member.Ended)?.Message ?? "")
-            : IsReported || (written.Joins && member.Options.Id == 0 && await member.StatusAsync() is { Level: "error" });
+            : IsReported
+                || (
+                    written.Joins
+                    && damage is { Name: "disk/identity", Kind: DamageKind.Delete }
+                    && await member.StatusAsync() is { Level: "error" }
+                );
 
     private async Task<string?> JudgeAsync(QuorateClient client, string group)
     {
