@@ -52,6 +52,7 @@ internal static class Examples
                 "quorate export prices.jsonl --map prices",
                 "quorate export orders.jsonl --group orders",
                 "quorate export - --path /app",
+                "quorate export prices.jsonl --backup cluster.qbak --map prices",
                 "quorate export --zookeeper-dir /var/lib/zookeeper --zoo-cfg zoo.cfg",
             ],
             "quorate load" =>

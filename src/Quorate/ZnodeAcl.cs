@@ -21,14 +21,17 @@ internal readonly record struct ZnodeAcl(int Permissions, string Scheme, string 
     /// <summary>Reads an ACL as getACL does: hashes are hidden unless the caller has the admin permission (zookeeper.md §2.5).</summary>
     public static ZnodeAcl[] Read(DataTree tree, int node, byte[] identities)
     {
-        bool isAdmin = tree.Allows(tree.Access(node), TreePerms.Admin, identities);
+        var acl = Read(tree, node);
+        return tree.Allows(tree.Access(node), TreePerms.Admin, identities) ? acl : Array.ConvertAll(acl, static entry => entry.Hidden());
+    }
+
+    /// <summary>Reads an ACL with its hashes.</summary>
+    public static ZnodeAcl[] Read(DataTree tree, int node)
+    {
         var reader = tree.Acl(tree.Access(node));
         var entries = new List<ZnodeAcl>();
         while (reader.Next())
-        {
-            var entry = new ZnodeAcl(reader.Perms, Encoding.UTF8.GetString(reader.Scheme), Encoding.UTF8.GetString(reader.Id));
-            entries.Add(isAdmin ? entry : entry.Hidden());
-        }
+            entries.Add(new(reader.Perms, Encoding.UTF8.GetString(reader.Scheme), Encoding.UTF8.GetString(reader.Id)));
         return [.. entries];
     }
 

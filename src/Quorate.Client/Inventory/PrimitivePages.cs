@@ -100,6 +100,16 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
         return null;
     }
 
+    /// <summary>Adds the primitives of an answer to a queue. Returns the position of the next page, which is empty at the end.</summary>
+    public static byte[] ReadPage(ReadOnlySpan<byte> answer, Queue<(byte[] Position, long Count, long Bytes)> into)
+    {
+        var r = new ByteReader(answer);
+        for (int left = r.Count(2 * sizeof(long)); left > 0; left--)
+            into.Enqueue((r.Sized().ToArray(), r.Int64(), r.Int64()));
+        byte[] next = r.Sized().ToArray();
+        return r.Ok ? next : throw new QuorateException("Cannot parse the list of primitives. The member may run a newer release.");
+    }
+
     /// <summary>The merge reads one primitive ahead. In a group that is partitioned by key, each partition may have every name.</summary>
     private int PageSize(int partitions, bool isByKey) =>
         Expected is not { } expected
@@ -153,18 +163,9 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
         {
             while (Page.Count == 0 && _next is { } query)
             {
-                byte[] from = await read(query, cancellationToken).ConfigureAwait(false) is { } page ? Receive(page) : [];
+                byte[] from = await read(query, cancellationToken).ConfigureAwait(false) is { } page ? ReadPage(page, Page) : [];
                 _next = from.Length == 0 ? null : query with { From = from };
             }
-        }
-
-        private byte[] Receive(byte[] page)
-        {
-            var r = new ByteReader(page);
-            for (int left = r.Count(2 * sizeof(long)); left > 0; left--)
-                Page.Enqueue((r.Sized().ToArray(), r.Int64(), r.Int64()));
-            byte[] next = r.Sized().ToArray();
-            return r.Ok ? next : throw new QuorateException("Cannot parse the list of primitives. The member may run a newer release.");
         }
     }
 }

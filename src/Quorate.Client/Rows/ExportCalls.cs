@@ -19,14 +19,21 @@ internal static class ExportCalls
         call.Arguments.Sized(cursor);
         call.Arguments.Int32(max);
         await call.Start((DataOperation)ExportOperation.Export, "export", cancellationToken).ConfigureAwait(false);
-        var r = new ByteReader(call.Bytes.Written);
+        var page = ReadPage(call.Bytes.Written);
+        answered?.Invoke(call.Session);
+        call.Recycle();
+        return page ?? throw part.Unreadable();
+    }
+
+    /// <summary>Decodes the fields of an answer, or returns null if they are malformed.</summary>
+    public static (KeyFamily Family, List<ExportEntry> Entries, byte[] Next)? ReadPage(ReadOnlySpan<byte> answer)
+    {
+        var r = new ByteReader(answer);
         var family = KeyFamily.From(r.Int64());
         var entries = new List<ExportEntry>();
         for (int left = r.Count(ExportEntry.FixedBytes); left > 0; left--)
             entries.Add(ExportEntry.Read(ref r));
         byte[] next = r.Sized().ToArray();
-        answered?.Invoke(call.Session);
-        call.Recycle();
-        return r.Ok ? (family, entries, next) : throw part.Unreadable();
+        return r.Ok ? (family, entries, next) : null;
     }
 }

@@ -21,15 +21,12 @@ internal static class Exports
     public static async Task<string> ExportAsync(this QuorateClient client, string source, MemoryStream? into = null, string? auth = null)
     {
         into ??= new MemoryStream();
-        using var file = new ExportWriter(into, TextWriter.Null, source[0] == '/' ? "path" : "group", source);
         await using var session = client.Session(auth);
-        if (source[0] == '/')
-            await new SubtreeExport(session, file).RunAsync(source);
-        else
-            await new GroupExport(await GroupData.OpenAsync((ConnectedClient)client, source), file).ExportAllAsync();
-        file.Complete();
+        await ScopeOf(source).WriteAsync(new ClusterSource((ConnectedClient)client, session), into, TextWriter.Null);
         return Encoding.UTF8.GetString(into.ToArray());
     }
+
+    public static ExportScope ScopeOf(string source) => source[0] == '/' ? new() { Path = source } : new() { Group = source };
 
     public static Task<ILoad> LoadAsync(
         this QuorateClient client,

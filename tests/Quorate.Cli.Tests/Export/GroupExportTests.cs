@@ -195,7 +195,7 @@ public sealed partial class GroupExportTests
     private static string[] Comparable(string export) =>
         [.. Body(Remaining().Replace(export, "")).Where(line => !line.Contains("skipped")).Order(StringComparer.Ordinal)];
 
-    private static async Task FillAsync(QuorateClient client)
+    internal static async Task FillAsync(QuorateGroup client)
     {
         for (int i = 0; i < s_values.Length; i++)
             await client.GetMap<int, byte[]>("bytes").SetAsync(i, s_values[i]);

@@ -167,7 +167,7 @@ internal static class SampleData
     }
 
     /// <summary>Returns the response, or null if the members answer no.</summary>
-    private static async Task<byte[]?> SendAsync(PartitionClient partition, TransactionOperation operation, Action<ByteWriter> arguments)
+    public static async Task<byte[]?> SendAsync(PartitionClient partition, TransactionOperation operation, Action<ByteWriter> arguments)
     {
         var call = partition.Calls.Begin(new DataRows(partition, PrimitiveKind.Transaction, TransactionLog.Name));
         arguments(call.Arguments);

@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Quorate.Release.Tests.Data;
 
 /// <summary>Restores the backups and loads the exports of earlier releases, and checks the data with their Stored programs.</summary>
@@ -5,6 +7,8 @@ namespace Quorate.Release.Tests.Data;
 public class BackupDataTests
 {
     public static TheoryData<string, string> Backups => Recorded.Files("typed", ".qbak").InThisTier();
+
+    public static TheoryData<string, string> AllBackups => Recorded.Files("typed", ".qbak");
 
     public static TheoryData<string, string> Exports => Recorded.Files("typed", ".jsonl").InThisTier();
 
@@ -32,6 +36,20 @@ public class BackupDataTests
         await cluster.StartMembersAsync([options]);
 
         Assert.Equal(recorded.Lines, await StoredProgram.RunAsync(release, "show", cluster, recorded.Groups));
+    }
+
+    /// <summary>Each release has exported the group right after it took the backup.</summary>
+    [Theory, MemberData(nameof(AllBackups))]
+    public void The_export_of_an_earlier_backup_equals_that_of_its_release(string release, string name)
+    {
+        string backup = Recorded.PathOf(release, $"typed/{name}.qbak");
+        using var directory = new TemporaryDirectory();
+
+        TestedCommand.Run("export", "--backup", backup, "--all", directory.PathOf("all")).AssertSuccess();
+
+        Assert.Equal(LinesOf(Recorded.PathOf(release, "typed/group-k.jsonl")), LinesOf(directory.PathOf("all/group-k.jsonl")));
+
+        static string[] LinesOf(string file) => Regex.Replace(File.ReadAllText(file), "\"(remaining|delay)Ms\":[0-9]+", "").Split('\n');
     }
 
     [Theory, MemberData(nameof(Exports))]

@@ -287,6 +287,16 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
                 into.RemoveAt(i);
     }
 
+    /// <summary>Lists all prepared transactions, including renewed ones. The list is unbounded, so a running member must not use it.</summary>
+    public static List<TransactionId> AllPrepared(RowTable rows)
+    {
+        byte[] prefix = [.. RowKeys.Locks, Prepared];
+        var all = new List<TransactionId>();
+        for (var at = rows.Seek(prefix); rows.At(at) is not 0 and var row && rows.Key(row).StartsWith(prefix); at = rows.Next(at))
+            all.Add(ReadId(rows.Key(row)[prefix.Length..]));
+        return all;
+    }
+
     private const int MaxCollected = 1_000;
 
     private bool TryGet(Rows asker, ReadOnlySpan<byte> key, out bool alone, out ReadOnlySpan<byte> holders)

@@ -9,10 +9,7 @@ namespace Quorate.Runtime.Bootstrap;
 /// </summary>
 internal sealed class OfflineCatalog(SessionHost root)
 {
-    /// <summary>A session id that belongs to no client, so no response is kept for it.</summary>
-    private const long NoSession = long.MaxValue;
-
-    private long _requestNumber;
+    private readonly OfflineCommands _commands = new(root);
 
     /// <summary>
     /// Skips partition numbers and epochs, and returns the jump of all partitions. Each continues above the epochs of all groups, because
@@ -65,32 +62,7 @@ internal sealed class OfflineCatalog(SessionHost root)
     /// <summary>Runs the operation, and returns the fields of its answer.</summary>
     private ByteReader Execute(Action<ByteWriter> arguments, GroupOperation operation = GroupOperation.BeginAnew)
     {
-        var request = new ByteWriter(256);
-        var transaction = new ByteWriter(256);
-        var result = new ByteWriter(64);
-        request.Int32(PrimitiveRequest.Marker);
-        request.Int64(++_requestNumber);
-        request.Int64(_requestNumber - 1);
-        request.Byte((byte)PrimitiveKind.Groups);
-        request.Text(GroupRow.CatalogName);
-        request.Byte((byte)operation);
-        arguments(request);
-        long zxid = root.Table.NextZxid();
-        long time = root.Table.LogTimeMillis;
-        root.Machine.Prepare(
-            new PrepareContext(_requestNumber, NoSession, time, Limits.MaxEntryBytes, Zxid: zxid, ClockMillis: 1),
-            request.Written,
-            transaction
-        );
-        root.Machine.Apply(
-            new ApplyContext(root.AppliedIndex, zxid, time, 0, WantsResult: true),
-            transaction.Written,
-            OfflineEnvironment.Instance,
-            result
-        );
-        root.Machine.ResetPending();
-        var answer = new ByteReader(result.Written);
-        answer.Int64();
+        var answer = _commands.Execute(PrimitiveKind.Groups, GroupRow.CatalogName, (byte)operation, arguments);
         var code = (AnswerCode)answer.Byte();
         if (code != AnswerCode.Done)
         {

@@ -15,10 +15,15 @@ internal sealed record Znode(string Path, byte[]? Data, IReadOnlyList<ZnodeAcl> 
 
     public bool HasChildren { get; init; }
 
+    public bool IsEphemeral { get; init; }
+
     public static bool IsPath(string path) => TreePaths.IsValid(Encoding.UTF8.GetBytes(path));
 
     /// <summary>Checks whether a path is in the subtree that the cluster maintains itself.</summary>
     public static bool IsReserved(string path) => path == "/zookeeper" || path.StartsWith("/zookeeper/", StringComparison.Ordinal);
+
+    /// <summary>Gets the number of the next sequential child from the fields of a Stat (zookeeper.md §2.2).</summary>
+    public static int SequenceOf(int cversion, int children) => unchecked(cversion + children) >>> 1;
 
     public static string ParentOf(string path) => path[..Math.Max(path.LastIndexOf('/'), 1)];
 

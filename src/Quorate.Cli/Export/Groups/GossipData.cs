@@ -30,12 +30,14 @@ internal sealed class GossipData(QuorateGroup group, ConnectedGossip gossip) : G
     public override async IAsyncEnumerable<EntryPage> ReadAsync(PrimitiveHeading primitive, int pageEntries)
     {
         await foreach (var (key, siblings) in RowsOf(primitive).ListAsync(default))
-        {
-            yield return primitive.Kind != PrimitiveKind.Counter
-                ? Newest(key, siblings)
-                : new(default, [new() { Key = key, Value = StoredNumber.Of(GossipCounters.Value(siblings)) }]);
-        }
+            yield return PageOf(primitive.Kind, key, siblings);
     }
+
+    /// <summary>Reduces the siblings of a key to the one value that is exported.</summary>
+    public static EntryPage PageOf(PrimitiveKind kind, byte[] key, byte[] siblings) =>
+        kind != PrimitiveKind.Counter
+            ? Newest(key, siblings)
+            : new(default, [new() { Key = key, Value = StoredNumber.Of(GossipCounters.Value(siblings)) }]);
 
     public override async Task WriteAsync(PrimitiveHeading primitive, List<ExportEntry> entries)
     {

@@ -11,11 +11,13 @@ internal sealed record EntryPage(KeyFamily Family, List<ExportEntry> Entries)
 }
 
 /// <summary>Reads and writes the stored bytes of a group's primitives.</summary>
-internal abstract class GroupData(QuorateGroup group)
+internal abstract class GroupData(QuorateGroup group) : IGroupSource
 {
     public string Name => group.Name;
 
     public bool IsGossip => this is GossipData;
+
+    public string ListCommand => $"quorate list --group {Name}";
 
     /// <summary>Gets the number of partitions of a group that is partitioned by key, or 0.</summary>
     public int KeyPartitions { get; private init; }
@@ -29,7 +31,8 @@ internal abstract class GroupData(QuorateGroup group)
             : new PartitionData(group) { KeyPartitions = row is { IsByKey: true } ? row.PartitionCount : 0 };
     }
 
-    public IAsyncEnumerable<PrimitiveInfo> ListAsync() => group.ListPrimitivesAsync();
+    public IAsyncEnumerable<(QuoratePrimitiveKind Kind, string Name)> ListAsync() =>
+        group.ListPrimitivesAsync().Select(static primitive => (primitive.Kind, primitive.Name));
 
     public Task DeleteAsync(PrimitiveHeading primitive) =>
         group.DeletePrimitiveAsync(KindNames.KindOf(primitive.Kind, IsGossip), primitive.Name);

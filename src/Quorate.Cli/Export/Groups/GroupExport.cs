@@ -5,8 +5,8 @@ using Quorate.Wire;
 
 namespace Quorate.Cli.Export;
 
-/// <summary>Exports one map or all primitives of a group, and reports what it leaves out.</summary>
-internal sealed class GroupExport(GroupData group, ExportWriter file)
+/// <summary>Exports one map, some names or all primitives of a group, and reports what it leaves out.</summary>
+internal sealed class GroupExport(IGroupSource group, ExportWriter file)
 {
     /// <summary>The number of primitives whose first pages are read together, because many have only one entry.</summary>
     private const int ConcurrentPrimitives = 16;
@@ -16,17 +16,40 @@ internal sealed class GroupExport(GroupData group, ExportWriter file)
         if (await WriteAsync(Begin(new(PrimitiveKind.Map, name))))
             return;
         throw new CommandException(
-            $"the map \"{name}\" does not exist in the group \"{group.Name}\", or is empty " + $"(see: quorate list --group {group.Name})",
+            $"the map \"{name}\" does not exist in the group \"{group.Name}\", or is empty (see: {group.ListCommand})",
             ClientCommandOptions.NotFound
         );
     }
 
+    /// <summary>Exports the primitives of every kind that have one of the names.</summary>
+    public async Task ExportNamesAsync(IReadOnlyList<string> names)
+    {
+        var primitives = await group.ListAsync().Where(listed => names.Contains(listed.Name)).ToListAsync();
+        if (names.Except(primitives.Select(static listed => listed.Name)).FirstOrDefault() is { } missing)
+        {
+            throw new CommandException(
+                $"the name \"{missing}\" does not exist in the group \"{group.Name}\", or has no data (see: {group.ListCommand})",
+                ClientCommandOptions.NotFound
+            );
+        }
+        await ExportAsync(primitives.ToAsyncEnumerable());
+    }
+
     public async Task ExportAllAsync()
     {
+        await ExportAsync(group.ListAsync());
+        await ReportHiddenNamesAsync();
+    }
+
+    /// <summary>Determines whether an export includes the entries of a kind.</summary>
+    public static bool IsExported(PrimitiveKind kind, bool isGossip) => isGossip || ExportEntry.Kinds.Contains(kind);
+
+    private async Task ExportAsync(IAsyncEnumerable<(QuoratePrimitiveKind Kind, string Name)> primitives)
+    {
         var begun = new Queue<Reading>();
-        await foreach (var listed in group.ListAsync())
+        await foreach (var listed in primitives)
         {
-            if (KindNames.CodeOf(listed.Kind, group.IsGossip) is { } kind && (group.IsGossip || ExportEntry.Kinds.Contains(kind)))
+            if (KindNames.CodeOf(listed.Kind, group.IsGossip) is { } kind && IsExported(kind, group.IsGossip))
                 begun.Enqueue(Begin(new(kind, listed.Name)));
             else
             {
@@ -46,7 +69,6 @@ internal sealed class GroupExport(GroupData group, ExportWriter file)
         }
         foreach (var reading in begun)
             await WriteAsync(reading);
-        await ReportHiddenNamesAsync();
     }
 
     /// <summary>A listing omits what the user may not read. In practice, only a permission on all names covers this name.</summary>
@@ -54,7 +76,7 @@ internal sealed class GroupExport(GroupData group, ExportWriter file)
     {
         try
         {
-            await group.PeekAsync(new(PrimitiveKind.Variable, "\u0001"));
+            await group.ReadAsync(new(PrimitiveKind.Variable, "\u0001"), 1).AnyAsync();
         }
         catch (QuorateNotAllowedException)
         {

@@ -92,7 +92,7 @@ internal sealed class ZnodeRequest
         return multi;
     }
 
-    /// <summary>Reads the Stat with which the reply ends. The sequence is the stored cversion (zookeeper.md §2.2).</summary>
+    /// <summary>Reads the Stat with which the reply ends.</summary>
     public (int Sequence, long Owner, int DataLength, int Children) Stat()
     {
         var r = new JuteReader(Checked()[^TreeStat.Size..]);
@@ -100,7 +100,7 @@ internal sealed class ZnodeRequest
         int cversion = r.Int();
         r.Int();
         var (owner, length, children) = (r.Long(), r.Int(), r.Int());
-        return (unchecked(cversion + children) >>> 1, owner, length, children);
+        return (Znode.SequenceOf(cversion, children), owner, length, children);
     }
 
     /// <summary>Reads the names in the reply to getChildren2.</summary>

@@ -15,7 +15,7 @@ internal sealed class DirectoryExport
 {
     private static readonly string[] s_sources = ["--data", "--backup", "--servers"];
     private static readonly string[] s_settings = ["--zoo-cfg", "--config", "--set"];
-    private static readonly string[] s_subsets = ["--map", "--group", "--path", "--auth"];
+    private static readonly string[] s_subsets = ["--map", "--group", "--path", "--auth", "--name", "--all"];
 
     private readonly Option<string?> _directory = Flag.Optional<string?>(
         "--zookeeper-dir",
@@ -32,26 +32,22 @@ internal sealed class DirectoryExport
         "disk|mapped",
         "Storage level to read, if the member's directory contains both"
     );
-    private readonly Option<string?> _backup = Flag.Optional<string?>(
-        "--backup",
-        "FILE",
-        "With --zookeeper-dir, read this backup, or - for standard input"
-    );
     private readonly Option<bool> _noDigest = Flag.Switch(
         "--no-digest",
         "With --zookeeper-dir, write the snapshot for a ZooKeeper that has digest.enabled=false"
     );
+    private readonly Option<string?> _backup;
     private readonly ZooCfgOptions _zooCfg;
     private readonly ClientCommandOptions _client;
     private readonly string[] _ownOptions;
 
-    public DirectoryExport(Command command, ClientCommandOptions client)
+    public DirectoryExport(Command command, ClientCommandOptions client, Option<string?> backup)
     {
-        Option[] options = [_directory, _data, _storage, _backup, _noDigest];
+        Option[] options = [_directory, _data, _storage, _noDigest];
         foreach (var option in options)
             command.Options.Add(option);
         _zooCfg = new ZooCfgOptions(command);
-        _client = client;
+        (_client, _backup) = (client, backup);
         _ownOptions = [.. options.Select(static option => option.Name), .. s_settings];
     }
 
@@ -109,13 +105,13 @@ internal sealed class DirectoryExport
         }
     }
 
-    private static string[] Given(ParseResult parsed, string[] names) =>
-        [
-            .. parsed
-                .CommandResult.Command.Options.Where(option => parsed.GetResult(option) is { Implicit: false })
-                .Select(static option => option.Name)
-                .Intersect(names),
-        ];
+    /// <summary>Gets the names of the options on the command line.</summary>
+    public static IEnumerable<string> Given(ParseResult parsed) =>
+        parsed
+            .CommandResult.Command.Options.Where(option => parsed.GetResult(option) is { Implicit: false })
+            .Select(static option => option.Name);
+
+    private static string[] Given(ParseResult parsed, string[] names) => [.. Given(parsed).Intersect(names)];
 
     private async Task<ExportSource> ReadAsync(ParseResult parsed, QuorateOptions options, CancellationToken interrupted)
     {
