@@ -22,6 +22,7 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
 
     /// <summary>The handshake deadline, which the first poll sets.</summary>
     public long Deadline = Instant.Never;
+    private long _allowedMicros;
 
     /// <summary>Whether a frame arrived since the last poll, and when the last one arrived.</summary>
     public bool HasReceived;
@@ -94,6 +95,21 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
     /// <summary>Gets the remote address without its port, which changes with each attempt.</summary>
     public string Host =>
         Connection.RemoteAddress.LastIndexOf(':') is >= 0 and var colon ? Connection.RemoteAddress[..colon] : Connection.RemoteAddress;
+
+    /// <summary>Polls the handshake's deadline, which a local pause of <paramref name="late"/> microseconds postpones.</summary>
+    public bool HasExpired(GrowingTimeout timeout, long now, long late)
+    {
+        if (Deadline == Instant.Never)
+        {
+            _allowedMicros = timeout.At(now);
+            Deadline = now + _allowedMicros;
+        }
+        else
+            Deadline += late;
+        if (now >= Deadline)
+            timeout.OnExpired(_allowedMicros, now);
+        return now >= Deadline;
+    }
 
     public void OnConnected(Connection connection) { }
 

@@ -15,10 +15,10 @@ internal static class LinkLimits
     /// <summary>The maximum number of connections in their handshake. Further ones are closed immediately.</summary>
     public const int MaxPendingHandshakes = 256;
 
-    /// <summary>Microseconds that an incoming connection has for its handshake.</summary>
+    /// <summary>The first <see cref="GrowingTimeout"/> for the handshake of an incoming connection.</summary>
     public const long HandshakeTimeoutMicros = 5_000_000;
 
-    /// <summary>Microseconds that a dial may take, from connecting to the handshake response.</summary>
+    /// <summary>Microseconds in which a dial must connect, and its first <see cref="GrowingTimeout"/> for the handshake response.</summary>
     public const long DialMicros = 2_000_000;
 
     /// <summary>Microseconds before the first redial.</summary>

@@ -61,11 +61,7 @@ internal sealed partial class Mesh
         for (int i = _pendingHandshakes.Count - 1; i >= 0; i--)
         {
             var link = _pendingHandshakes[i];
-            if (link.Deadline == Instant.Never)
-                link.Deadline = _now + LinkLimits.HandshakeTimeoutMicros;
-            else
-                link.Deadline += late;
-            if (_now >= link.Deadline)
+            if (link.HasExpired(_acceptTimeout, _now, late))
                 Reject(link, "connected to the member port but sent no handshake; connection closed");
             else
                 WakeAt(link.Deadline);
@@ -93,11 +89,7 @@ internal sealed partial class Mesh
     {
         if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Handshaking } dial && _now >= dial.Deadline)
         {
-            peer.SetDownReason(
-                dial.Stage == LinkStage.Connecting
-                    ? CloseReason.NoAnswer
-                    : new(CloseKind.Unresponsive, "it accepts the connection but does not answer")
-            );
+            dial.OnExpired(_now);
             DropOutgoing(peer);
             ScheduleRedial(peer);
         }
@@ -116,7 +108,7 @@ internal sealed partial class Mesh
             peer.UnansweredSince += late;
         // Without an incoming link, only a new dial shows that the peer is alive. A member that has yet to join may not be dialed back.
         bool expectsPongs = peer.In != null || _identity.ClusterId != 0;
-        if (expectsPongs && peer.UnansweredSince != Instant.Never && _now - peer.UnansweredSince >= LinkLimits.PongMicros)
+        if (expectsPongs && peer.UnansweredSince != Instant.Never && _now - peer.UnansweredSince >= peer.Out!.PongMicros)
         {
             peer.SetDownReason(CloseReason.NoAnswer);
             BreakOutgoing(peer.Out!, null);

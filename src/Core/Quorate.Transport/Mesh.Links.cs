@@ -6,7 +6,7 @@ internal sealed partial class Mesh
     private void Dial(Peer peer)
     {
         peer.RedialAt = Instant.Never;
-        var link = new OutgoingLink(this, peer, ++_links, _now + LinkLimits.DialMicros);
+        var link = new OutgoingLink(this, peer, ++_links, _now, _dialsWithTls);
         peer.Out = link;
         try
         {
@@ -287,12 +287,8 @@ internal sealed partial class Mesh
         }
         else if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Handshaking } dial)
         {
-            if (_now - (dial.Deadline - LinkLimits.DialMicros) < LinkLimits.MinRedialMicros)
+            if (!dial.TryRestartFor(theirs, _now))
                 return;
-            // On a long link, two members would otherwise abandon their handshakes forever, each on receiving the other's hello.
-            if (dial.Stage == LinkStage.Handshaking && peer.HasRestartedHandshake)
-                return;
-            peer.HasRestartedHandshake |= dial.Stage == LinkStage.Handshaking;
             DropOutgoing(peer);
         }
         // If the peer advertises another address, the next failure must lead there, however often the peer calls meanwhile.

@@ -10,6 +10,8 @@ namespace Quorate.Transport;
 internal sealed partial class Mesh
 {
     private readonly INetwork _network;
+    private readonly bool _dialsWithTls;
+    private readonly GrowingTimeout _acceptTimeout = new(LinkLimits.HandshakeTimeoutMicros);
     private readonly IMeshHandler _handler;
     private readonly DeduplicatingLog _eventLog;
     private readonly OutageLog _outages;
@@ -29,6 +31,7 @@ internal sealed partial class Mesh
     {
         Invariant.That(identity.Self.Value is > 0 and < 255, "MeshIdentity", "the member id must be 1 to 254");
         _network = network;
+        _dialsWithTls = network.DialsWithTls;
         _eventLog = new DeduplicatingLog(eventLog);
         _outages = new OutageLog(_eventLog, handler);
         _identity = identity;

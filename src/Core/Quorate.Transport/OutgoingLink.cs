@@ -3,15 +3,19 @@ using Quorate.Wire;
 namespace Quorate.Transport;
 
 /// <summary>A dialed connection. It carries all frames to one peer, and receives only the handshake response.</summary>
-internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadline) : IConnectionOwner
+internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long now, bool withTls) : IConnectionOwner
 {
     public readonly Peer Peer = peer;
 
     /// <summary>The link's number within this run, which the peer reports with every frame.</summary>
     public readonly long Number = number;
 
-    /// <summary>The time at which the dial fails unless the link is established.</summary>
-    public readonly long Deadline = deadline;
+    public readonly long DialedAt = now;
+
+    private readonly long _allowedMicros = peer.DialTimeout.At(now);
+
+    /// <summary>Whether the peer has answered a ping since the link was established.</summary>
+    public bool HasPong;
 
     /// <inheritdoc cref="HandshakeMessage.CountsOnTarget"/>
     public readonly bool CountsOnTarget = peer.TakeExpectation();
@@ -44,6 +48,42 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
 
     /// <summary>Gets whether large messages must wait until the peer has read more.</summary>
     public bool IsBusy => Held.Bytes > 0 || Pace.IsFull;
+
+    /// <summary>Gets the time at which the dial fails unless the link is established.</summary>
+    public long Deadline => DialedAt + (MayBeInHandshake ? _allowedMicros : LinkLimits.DialMicros);
+
+    /// <summary>Gets whether the peer may have accepted the dial. With TLS, the stage does not show that.</summary>
+    public bool MayBeInHandshake => Stage == LinkStage.Handshaking || withTls;
+
+    /// <summary>Gets the time that a pong may take. The first one needs the peer's own dial, which may be as slow as this one.</summary>
+    public long PongMicros => LinkLimits.PongMicros + (HasPong ? 0 : _allowedMicros - LinkLimits.DialMicros);
+
+    /// <summary>Records that the dial has reached its deadline.</summary>
+    public void OnExpired(long at)
+    {
+        if (MayBeInHandshake)
+            Peer.DialTimeout.OnExpired(_allowedMicros, at);
+        Peer.SetDownReason(
+            Stage == LinkStage.Connecting
+                ? CloseReason.NoAnswer
+                : new(CloseKind.Unresponsive, "it accepts the connection but does not answer")
+        );
+    }
+
+    /// <summary>
+    /// Determines whether the dial should begin again because the peer has connected. A handshake does so once for each process of the
+    /// peer. On a slow link, two members would otherwise abandon their handshakes forever, each on receiving the other's hello.
+    /// </summary>
+    public bool TryRestartFor(in HandshakeMessage hello, long at)
+    {
+        if (at - DialedAt < LinkLimits.MinRedialMicros)
+            return false;
+        if (!MayBeInHandshake)
+            return true;
+        bool isFirst = Peer.RestartedFor != (hello.Directory, hello.Run);
+        Peer.RestartedFor = (hello.Directory, hello.Run);
+        return isFirst;
+    }
 
     public void EndOpenFrame()
     {

@@ -43,8 +43,10 @@ internal sealed class Peer(ReplicaId id)
     public long RedialAt = Instant.Never;
     public int Failures;
 
-    /// <summary>Whether a handshake was abandoned for a new dial since the link was last established.</summary>
-    public bool HasRestartedHandshake;
+    public readonly GrowingTimeout DialTimeout = new(LinkLimits.DialMicros);
+
+    /// <summary>The process for whose hello a handshake was abandoned since the link was last established.</summary>
+    public (ulong Directory, ulong Run) RestartedFor;
 
     // Why the link is down and which address was dialed. The reason is empty if the link is up or it is unknown.
     public string DownReason = "";
@@ -142,7 +144,7 @@ internal sealed class Peer(ReplicaId id)
     {
         Http = Out!.RemoteHandshake.Http;
         Failures = 0;
-        HasRestartedHandshake = false;
+        RestartedFor = default;
         PingAt = now + LinkLimits.PingMicros;
         UnansweredSince = Instant.Never;
     }
@@ -204,7 +206,8 @@ internal sealed class Peer(ReplicaId id)
             OldUntil = 0;
         if (!IsEstablished)
             return;
-        Out!.Pace.OnReceipt(answered, Math.Max(turn, now));
+        Out!.HasPong = true;
+        Out.Pace.OnReceipt(answered, Math.Max(turn, now));
         SendPieces(now, turn);
     }
 

@@ -14,7 +14,10 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
     public const int WouldBlock = TlsSession.WouldBlock;
 
     private const int PollMicros = 100_000;
-    private const int HandshakeMicros = 10_000_000;
+
+    /// <summary>The connection's owner has its own limit, which grows with each failed round. This one is only a last resort.</summary>
+    private const long HandshakeMicros = GrowingTimeout.MaxMicros;
+
     private Socket? _handshaking;
     private TlsSession? _session;
     private bool _hasReceived;

@@ -193,7 +193,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     {
         if (_dialer.Failures > 0)
             _dialer.AddKnownAddresses();
-        _handshakeDeadline = _now + ConnectMicros;
+        _handshakeDeadline = _now + ConnectMicros * _dialer.TimeoutFactor;
         _connection = _dialer.Dial(this);
     }
 

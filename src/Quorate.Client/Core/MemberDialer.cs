@@ -54,6 +54,9 @@ internal sealed class MemberDialer
     /// <summary>Gets or sets the number of connections that have failed since a member last answered a request.</summary>
     public int Failures { get; set; }
 
+    /// <summary>Gets the factor for an attempt's timeout. It grows with each failed round, or no attempt at a slow cluster could succeed.</summary>
+    public int TimeoutFactor => Math.Min(1 + Failures / Servers.Count, 6);
+
     /// <summary>Gets the monotonic time, in microseconds, at which the next attempt is due.</summary>
     public long DialAt { get; private set; }
 

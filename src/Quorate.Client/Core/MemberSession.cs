@@ -387,8 +387,7 @@ internal sealed class MemberSession(
         channel.Phase = SessionPhase.Dialing;
         owner.OnDialing();
         dialer.AddKnownAddresses();
-        // The timeout grows with each failed round. Otherwise the client could never connect to a slow cluster.
-        _responseDeadline = channel.Now + ResponseTimeout * Math.Min(1 + dialer.Failures / dialer.Servers.Count, 6);
+        _responseDeadline = channel.Now + ResponseTimeout * dialer.TimeoutFactor;
         channel.Connection = dialer.Dial(receiver);
     }
 

@@ -11,6 +11,9 @@ internal sealed class OutgoingCall<TRequest, TReply>(CallProtocol<TRequest, TRep
     private readonly Lock _gate = new();
     private Connection? _connection;
 
+    /// <summary>A network with TLS reports by itself that a dial was not accepted, sooner than any call times out.</summary>
+    private volatile bool _dialsWithTls;
+
     /// <summary>Gets a value indicating whether the request may have arrived. It does not change after the call has ended.</summary>
     public bool WasSent { get; private set; }
 
@@ -27,7 +30,11 @@ internal sealed class OutgoingCall<TRequest, TReply>(CallProtocol<TRequest, TRep
         post(() => Connect(network(), address));
         await ((Task)_outcome.Task.WaitAsync(timeout)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
-            if (_outcome.TrySetResult((null, WasSent ? new(CloseKind.Unresponsive, "it does not respond") : CloseReason.NoAnswer)))
+            if (
+                _outcome.TrySetResult(
+                    (null, WasSent || _dialsWithTls ? new(CloseKind.Unresponsive, "it does not respond") : CloseReason.NoAnswer)
+                )
+            )
                 post(() => _connection?.Abort());
         return await _outcome.Task.ConfigureAwait(false);
     }
@@ -60,6 +67,7 @@ internal sealed class OutgoingCall<TRequest, TReply>(CallProtocol<TRequest, TRep
     {
         try
         {
+            _dialsWithTls = network.DialsWithTls;
             _connection = network.Connect(address, this);
         }
         catch (NetworkException failure)

@@ -32,6 +32,16 @@ public sealed class GossipCoreTests
     }
 
     [Fact]
+    public void A_connection_may_take_longer_after_a_round_of_attempts_has_timed_out()
+    {
+        Submit(GossipFrame.Read);
+        while (_network.Dials.Count < 3)
+            Run(Second / 10);
+        Run(3 * Second);
+        Assert.False(_network.Dials[2].IsAborted);
+    }
+
+    [Fact]
     public void An_older_member_is_not_sent_a_listing_that_would_close_the_connection()
     {
         var listing = Submit(GossipFrame.Inventory);

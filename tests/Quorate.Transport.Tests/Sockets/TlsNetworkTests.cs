@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Quorate.Transport.Sockets;
+using Quorate.Wire.Platform;
 using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Tests.Sockets;
@@ -174,6 +175,51 @@ public sealed class TlsNetworkTests : IDisposable
         Assert.EndsWith(TlsErrors.HandshakeTimeout, Assert.Single(host.EventLog.LinesExceptStalls));
         Assert.All(stalled, socket => Assert.True(IsDisconnected(socket)));
         stalled.ForEach(socket => socket.Dispose());
+    }
+
+    [Fact, Trait("Tier", "Slow")]
+    public void A_caller_that_is_too_slow_gets_more_time_in_later_attempts()
+    {
+        using var host = new TestHost("epoll");
+        host.Loop.Start();
+        var certificates = new Certificates(new(_authority.Issue("server")), static (_, _) => { });
+        var tls = new TlsNetwork(host.Network, certificates, ClientCertificatePolicy.None, new(host.EventLog, areMembers: true))
+        {
+            AcceptTimeout = new(firstMicros: 20_000),
+        };
+        string address = host.Invoke(() => tls.Listen("127.0.0.1:0", _ => DelegateOwner.Echo()));
+
+        Wait.Until(() =>
+        {
+            using var slow = TestHost.Connect(address);
+            slow.Send([TlsHandshake.HandshakeRecordType]);
+            return !slow.Poll(TimeSpan.FromMilliseconds(500), SelectMode.SelectRead) && tls.AcceptTimeout.At(BootClock.Micros()) > 500_000;
+        });
+    }
+
+    [Fact, Trait("Tier", "Slow")]
+    public async Task A_dial_that_has_connected_waits_for_a_slow_handshake_as_long_as_its_owner()
+    {
+        using var host = new TestHost("epoll");
+        host.Loop.Start();
+        var files = new TlsFiles(_authority.Issue("member"), Authority: _authority.File);
+        using var listener = new TcpListener(System.Net.IPAddress.Loopback, 0);
+        listener.Start();
+        var outcome = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var owner = new DelegateOwner
+        {
+            Connected = _ => outcome.TrySetResult("connected"),
+            Closed = (_, reason) => outcome.TrySetResult(reason.Text),
+        };
+        host.Invoke(() => CreateTlsNetwork(host, files).Connect(listener.LocalEndpoint.ToString()!, owner));
+
+        using var accepted = await listener.AcceptTcpClientAsync();
+        await Task.WhenAny(outcome.Task, Task.Delay(TimeSpan.FromMicroseconds(HandshakeSteps.TimeoutMicros + 500_000)));
+        Assert.False(outcome.Task.IsCompleted);
+        var certificates = new Certificates(files, static (_, _) => { });
+        await using var stream = await TlsHandshake.AcceptAsync(accepted.GetStream(), certificates, ClientCertificatePolicy.None, default);
+
+        Assert.Equal("connected", await outcome.Task.WaitAsync(Wait.Timeout));
     }
 
     /// <summary>Limits on unsent bytes and the replay of a recording rely on this.</summary>

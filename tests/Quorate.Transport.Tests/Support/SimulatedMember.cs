@@ -122,6 +122,8 @@ internal sealed class SimulatedMember : INetwork, IMeshHandler, IEventLog
         return true;
     }
 
+    public bool DialsWithTls => _network.TlsMicros > 0;
+
     public Connection Connect(string address, IConnectionOwner owner)
     {
         if (!address.Contains(':'))
@@ -134,8 +136,10 @@ internal sealed class SimulatedMember : INetwork, IMeshHandler, IEventLog
             Owner = owner,
         };
         _network.Connections.Add(mine);
-        _network.At(_network.Delay(), () =>
+        _network.At(DialsWithTls ? _network.Prng.Between(_network.TlsMicros / 2, _network.TlsMicros) : _network.Delay(), () =>
         {
+            if (DialsWithTls && !mine.Open)
+                return;
             var other = _network.Listening(address);
             if (other != null && _network.IsPartitioned(this, other))
                 return; // the SYN is lost
@@ -156,14 +160,20 @@ internal sealed class SimulatedMember : INetwork, IMeshHandler, IEventLog
                     if (theirs.Owner == null)
                         theirs.Abort();
                 });
-                Arrive(() =>
-                {
-                    if (mine.Open)
-                        mine.Owner?.OnConnected(mine);
-                });
+                if (_network.DialerLagMicros > 0)
+                    _network.At(_network.DialerLagMicros, NotifyDialer);
+                else
+                    NotifyDialer();
             }
         });
         return mine;
+
+        void NotifyDialer() =>
+            Arrive(() =>
+            {
+                if (mine.Open)
+                    mine.Owner?.OnConnected(mine);
+            });
     }
 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept)

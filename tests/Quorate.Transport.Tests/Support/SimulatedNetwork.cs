@@ -20,6 +20,12 @@ internal sealed class SimulatedNetwork(ulong seed)
 
     public long LongestDelay { get; set; } = 500;
 
+    /// <summary>Gets the longest duration of a TLS handshake, or 0 without TLS. Each takes at least half of that.</summary>
+    public long TlsMicros { get; init; }
+
+    /// <summary>Gets the time by which a dialer learns of its connection later than the listener.</summary>
+    public long DialerLagMicros { get; init; }
+
     /// <summary>Creates three members that list each other as peers.</summary>
     public static (SimulatedNetwork Network, SimulatedMember[] Members) CreateWithThreeMembers(ulong seed, bool withKeys = false)
     {

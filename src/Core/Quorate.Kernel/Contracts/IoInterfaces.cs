@@ -162,6 +162,9 @@ internal abstract class Connection
     /// <summary>Gets or sets the subject of the remote certificate in Java's format, or an empty string if none was presented.</summary>
     public string Subject { get; set; } = "";
 
+    /// <summary>Gets or sets which of the member's secrets a caller of the client port has proved.</summary>
+    public ClientCredential Credential { get; set; }
+
     /// <summary>Gets or sets whether a TLS record holds at most one length-prefixed message. Set it before the first write.</summary>
     public bool SeparatesMessages { get; set; }
 
@@ -212,6 +215,12 @@ internal interface IConnectionOwner
 /// <summary>The I/O interface for byte streams to members and clients.</summary>
 internal interface INetwork
 {
+    /// <summary>
+    /// Gets whether OnConnected follows a TLS handshake. Such a network itself ends a dial that is not accepted within five seconds, and
+    /// leaves the time limit of the handshake to the owner.
+    /// </summary>
+    bool DialsWithTls => false;
+
     /// <summary>Starts connecting to HOST:PORT. The owner later receives OnConnected or OnClosed.</summary>
     Connection Connect(string address, IConnectionOwner owner);
 

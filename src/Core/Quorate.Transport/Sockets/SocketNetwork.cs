@@ -72,6 +72,9 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     /// <summary>Gets the number of open connections.</summary>
     public int Count { get; private set; }
 
+    /// <summary>Gets the number of open connections with <see cref="ClientCredential.Previous"/>. Any thread may read it.</summary>
+    public int PreviousSecretCount { get; private set; }
+
     /// <summary>Gets the time of the last turn, in microseconds.</summary>
     protected long Now { get; private set; } = BootClock.Micros();
 
@@ -272,6 +275,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     internal void Gone(SocketConnection connection)
     {
         Count--;
+        PreviousSecretCount -= connection.Credential == ClientCredential.Previous ? 1 : 0;
         Forget(connection);
     }
 
@@ -280,6 +284,7 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     internal void Accepted(SocketConnection connection, Func<Connection, IConnectionOwner?> accept)
     {
         Count++;
+        PreviousSecretCount += connection.Credential == ClientCredential.Previous ? 1 : 0;
         Tap?.Accepted(connection, accept);
         connection.Owner = accept(connection);
         if (connection.Owner == null)

@@ -8,6 +8,8 @@ namespace Quorate.Transport.Sockets;
 /// <param name="Tls">Its encryption, or null for a peer that does not have the secret yet (secret.md §6).</param>
 internal sealed record EstablishedSocket(Socket Socket, TlsSession? Tls) : IDisposable
 {
+    public ClientCredential Credential { get; init; }
+
     public void Dispose()
     {
         Tls?.Dispose();

@@ -19,6 +19,9 @@ internal sealed class PortHandshakes(Certificates certificates, ClientCertificat
     /// <summary>Gets the function that turns the first bytes of a refused plaintext caller into a response for it, or null.</summary>
     public Func<byte[], byte[]>? PlaintextRefusal { get; init; }
 
+    /// <summary>Gets the function that classifies a caller by its trusted certificate, or null. It runs on a handshake thread.</summary>
+    public Func<X509Certificate?, IPAddress, ClientCredential>? CredentialOf { get; init; }
+
     /// <summary>Also returns the caller's certificate if its names count. After a failure, the socket must be closed.</summary>
     public async Task<(EstablishedSocket Socket, X509Certificate2? Caller)> AcceptAsync(Socket socket, IPAddress from, HandshakeSteps steps)
     {
@@ -36,7 +39,11 @@ internal sealed class PortHandshakes(Certificates certificates, ClientCertificat
         var identity = IdentityFor(stream.TargetHostName);
         if (identity.Rules.ChecksClientName)
             await HostVerifier.VerifyAsync(stream, from, null, identity.Rules, steps).ConfigureAwait(false);
-        return (new(socket, session), identity.Endorsers.Count > 0 ? null : stream.RemoteCertificate as X509Certificate2);
+        var established = new EstablishedSocket(socket, session)
+        {
+            Credential = CredentialOf?.Invoke(stream.RemoteCertificate, from) ?? ClientCredential.None,
+        };
+        return (established, identity.Endorsers.Count > 0 ? null : stream.RemoteCertificate as X509Certificate2);
     }
 
     /// <summary>Connects to a peer. If it does not have the secret yet, a second connection uses what the settings still allow.</summary>

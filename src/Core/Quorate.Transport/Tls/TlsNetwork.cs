@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using Quorate.Wire.Platform;
 using Quorate.Wire.Tls;
 
 namespace Quorate.Transport.Sockets;
@@ -28,6 +29,11 @@ internal sealed class TlsNetwork(SocketNetwork network, PortHandshakes handshake
 
     /// <summary>Gets the <see cref="ThreadCount"/> of a client port, at which thousands of clients can arrive together.</summary>
     public static int ThreadsForClients => Math.Min(Environment.ProcessorCount, 16);
+
+    /// <summary>Gets the limit for the handshakes of callers. The handshake threads lock it.</summary>
+    internal GrowingTimeout AcceptTimeout { get; init; } = new(HandshakeSteps.TimeoutMicros);
+
+    public bool DialsWithTls => true;
 
     private HandshakeThreads Threads =>
         field ??= network.NewHandshakeThreads(ThreadCount, SharesPorts ? MaxUnfinishedIfShared : MaxUnfinished, notes);
@@ -71,25 +77,35 @@ internal sealed class TlsNetwork(SocketNetwork network, PortHandshakes handshake
     private async Task HandshakeAsync(Socket socket, Func<Connection, IConnectionOwner?> accept, HandshakeThread thread)
     {
         string from = "";
+        long allowed;
+        lock (AcceptTimeout)
+            allowed = AcceptTimeout.At(BootClock.Micros());
+        var steps = new HandshakeSteps(thread, allowed);
         try
         {
             var peer = socket.RemoteEndPoint as IPEndPoint ?? throw new SocketException((int)SocketError.NotConnected);
             from = Endpoints.Text(peer);
             socket.Blocking = false;
             socket.NoDelay = true;
-            var (established, caller) = await handshakes.AcceptAsync(socket, peer.Address, new(thread)).ConfigureAwait(false);
+            var (established, caller) = await handshakes.AcceptAsync(socket, peer.Address, steps).ConfigureAwait(false);
             string shown = caller?.GetNameInfo(X509NameType.SimpleName, forIssuer: false) ?? "";
             string subject = caller is null ? "" : SubjectName.Format(caller.SubjectName.RawData);
             network.Post(() =>
             {
                 var connection = network.NewConnection(from, shown);
                 connection.Subject = subject;
+                connection.Credential = established.Credential;
                 connection.Attach(established, notes);
                 network.Accepted(connection, accept);
             });
         }
         catch (Exception failure)
         {
+            if (steps.IsLate)
+            {
+                lock (AcceptTimeout)
+                    AcceptTimeout.OnExpired(allowed, BootClock.Micros());
+            }
             Endpoints.Disconnect(socket);
             // Port probes connect and disconnect without sending anything, so they are logged only at debug level.
             if (!thread.IsStopping)
@@ -103,7 +119,7 @@ internal sealed class TlsNetwork(SocketNetwork network, PortHandshakes handshake
 
     private async Task DialAsync(string host, int port, SocketConnection connection)
     {
-        var steps = new HandshakeSteps(Threads.First);
+        var steps = new HandshakeSteps(Threads.First, HandshakeSteps.TimeoutMicros);
         var failures = new DialFailures();
         var lookup = NameLookup.Start(host);
         await steps.WaitAsync(lookup).ConfigureAwait(false);

@@ -23,11 +23,15 @@ internal interface ICardHandler
 /// </summary>
 internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwork
 {
+    /// <summary>
+    /// The first <see cref="GrowingTimeout"/> of an exchange. It exceeds the time in which a network with TLS ends a dial that is not
+    /// accepted, so a dial that is still open then has reached a process.
+    /// </summary>
+    public const long ExchangeMicros = 6_000_000;
+
     private const int MaxCardBytes = 64 * 1024;
 
-    /// <summary>It exceeds the timeout of a TLS handshake, whose failure tells whether the connection was accepted.</summary>
-    private const long ExchangeMicros = 6_000_000;
-
+    private readonly GrowingTimeout _acceptTimeout = new(ExchangeMicros);
     private readonly List<Exchange> _open = [];
     private Func<Connection, IConnectionOwner?>? _acceptLink;
     private string _bound = "";
@@ -42,12 +46,14 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
     /// <summary>Gets or sets a value indicating whether callers get no card.</summary>
     public bool IsSuspended { get; set; }
 
+    public bool DialsWithTls { get; } = network.DialsWithTls;
+
     /// <exception cref="NetworkException">The address cannot be bound.</exception>
     public void Open(string address) => _bound = network.Listen(address, Accept);
 
-    public void Ask(string address)
+    public void Ask(string address, GrowingTimeout timeout)
     {
-        var exchange = new Exchange(this, address, _now + ExchangeMicros);
+        var exchange = new Exchange(this, address, timeout);
         try
         {
             exchange.Connection = network.Connect(address, exchange);
@@ -64,11 +70,8 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
     public void Poll(Instant now)
     {
         _now = now.Micros;
-        while (_open is [var oldest, ..] && oldest.Deadline <= _now)
-            Fail(
-                oldest,
-                oldest.IsConnected ? new(CloseKind.Unresponsive, "it accepts connections, but does not respond") : CloseReason.NoAnswer
-            );
+        while (_open.Find(static exchange => exchange.HasExpired) is { } expired)
+            expired.Expire();
     }
 
     Connection INetwork.Connect(string address, IConnectionOwner owner) => network.Connect(address, owner);
@@ -85,7 +88,7 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
     {
         if (_open.Count - Dialed >= LinkLimits.MaxPendingHandshakes)
             return null;
-        _open.Add(new Exchange(this, null, _now + ExchangeMicros) { Connection = connection });
+        _open.Add(new Exchange(this, null, _acceptTimeout) { Connection = connection });
         return _open[^1];
     }
 
@@ -153,19 +156,31 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
     }
 
     /// <param name="address">The dialed address, or <see langword="null"/> for an incoming connection.</param>
-    private sealed class Exchange(CardPort port, string? address, long deadline) : IConnectionOwner
+    private sealed class Exchange(CardPort port, string? address, GrowingTimeout timeout) : IConnectionOwner
     {
+        private readonly long _begunAt = port._now;
+        private readonly long _allowedMicros = timeout.At(port._now);
+        private bool _hasReachedProcess = address is null || port.DialsWithTls;
+
         public string? Address => address;
 
-        public long Deadline => deadline;
+        public bool HasExpired => port._now - _begunAt >= (_hasReachedProcess ? _allowedMicros : ExchangeMicros);
 
         public Connection? Connection { get; set; }
 
-        public bool IsConnected { get; private set; }
+        public void Expire()
+        {
+            if (_hasReachedProcess)
+                timeout.OnExpired(_allowedMicros, port._now);
+            port.Fail(
+                this,
+                _hasReachedProcess ? new(CloseKind.Unresponsive, "it accepts connections, but does not respond") : CloseReason.NoAnswer
+            );
+        }
 
         public void OnConnected(Connection connection)
         {
-            (Connection, IsConnected) = (connection, true);
+            (Connection, _hasReachedProcess) = (connection, true);
             port.SendCard(connection, address!, isDialed: true);
         }
 

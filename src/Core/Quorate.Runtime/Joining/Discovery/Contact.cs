@@ -51,6 +51,8 @@ internal sealed class Contact(string address)
 
     public string Address => address;
 
+    public GrowingTimeout Timeout { get; } = new(CardPort.ExchangeMicros);
+
     public ContactState State { get; private set; }
 
     /// <summary>Gets the last card, even if the address no longer answers.</summary>

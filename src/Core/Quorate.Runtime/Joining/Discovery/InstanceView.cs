@@ -133,7 +133,7 @@ internal sealed class InstanceView(JoinSettings settings, IEventLog log)
             if (urgency == Urgency.Never || (urgency == Urgency.Background && !TryTakeBackgroundTurn(now)))
                 continue;
             (contact.IsBeingAsked, contact.AskedAt) = (true, now);
-            port.Ask(contact.Address);
+            port.Ask(contact.Address, contact.Timeout);
         }
     }
 
