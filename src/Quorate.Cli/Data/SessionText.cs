@@ -9,14 +9,15 @@ internal static class SessionText
 
     public static string Seconds(TimeSpan time) => string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.#} s");
 
-    public static string Line(QuorateSessionInfo session) =>
+    /// <param name="hasSecret">Whether the cluster is known to have a secret, so that a client without it is worth mentioning.</param>
+    public static string Line(QuorateSessionInfo session, bool hasSecret = false) =>
         Columns(
             session.Id,
             session.Group,
             session.Member.ToString(CultureInfo.InvariantCulture),
             Seconds(session.Timeout),
             session.IsRevoked ? "revoked" : "active",
-            ClientOf(session)
+            ClientOf(session) + CredentialOf(session, hasSecret)
         );
 
     public static string Line(QuorateSessionResource resource) =>
@@ -52,6 +53,17 @@ internal static class SessionText
                 + (session.User.Length > 0 ? " as " + session.User : "")
                 + (session.Address.Length > 0 ? " from " + session.Address : "")
                 + ProcessOf(session);
+
+    /// <summary>Describes a connected client's credential, unless it is the expected one.</summary>
+    private static string CredentialOf(QuorateSessionInfo session, bool hasSecret) =>
+        session switch
+        {
+            { Credential: "previous" } => ", with the previous secret",
+            { Protocol: "" or "member" } => "",
+            { Credential: "none" } when hasSecret => ", without the secret",
+            { Credential: "unknown" } when hasSecret => ", secret unknown",
+            _ => "",
+        };
 
     private static string Columns(string id, string group, string member, string timeout, string state, string client) =>
         DataOutput.Sanitize($"{id, -22} {group, -12} {member, -7} {timeout, -8} {state, -8} {client}");

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Quorate.Client;
 using Quorate.Commands;
 using Quorate.Http.Responses;
+using Quorate.Wire.Tls;
 
 namespace Quorate.Cli.Data;
 
@@ -57,7 +59,7 @@ internal sealed class SessionsCommand
             }
             if (count++ == 0)
                 Console.WriteLine(SessionText.Header);
-            Console.WriteLine(SessionText.Line(session));
+            Console.WriteLine(SessionText.Line(session, HasKey(client)));
             foreach (var resource in session.Resources)
                 Console.WriteLine(SessionText.Line(resource));
             if (session.HasMoreResources)
@@ -75,7 +77,7 @@ internal sealed class SessionsCommand
         if (isJson)
             DataOutput.WriteLine(SessionJson.Of(session));
         else
-            Console.WriteLine(SessionText.Header + Environment.NewLine + SessionText.Line(session));
+            Console.WriteLine(SessionText.Header + Environment.NewLine + SessionText.Line(session, HasKey(client)));
         await foreach (var resource in client.Sessions.ListResourcesAsync(session.Id, cancelled))
         {
             if (isJson)
@@ -97,6 +99,8 @@ internal sealed class SessionsCommand
 
     private async Task<QuorateSessionInfo> FindAsync(ParseResult parsed, QuorateClient client, CancellationToken cancelled) =>
         await client.Sessions.GetAsync(parsed.GetValue(_id)!, parsed.GetValue(_group), cancelled) ?? throw Missing(parsed);
+
+    private static bool HasKey(QuorateClient client) => ((ConnectedClient)client).Options.Tls is TlsFileOptions { IsClientKey: true };
 
     private CommandException Missing(ParseResult parsed) =>
         new($"session {parsed.GetValue(_id)} does not exist (see: quorate sessions)", ClientCommandOptions.NotFound);

@@ -42,6 +42,8 @@ internal static class StatusText
             $"{Text(s.Connections)} connections to {s.ZooKeeper}, {Text(s.Watches)} watches; "
                 + $"{Text(s.Sessions)} sessions in the cluster"
         );
+        if (PreviousSecretText.Of(s.Members) is { } previous)
+            yield return ("previous secret", previous);
         if (s.DefaultGroupBytes is { } inDefault)
             yield return ("data", DataOf(s, inDefault) + (s.Serving ? "" : " (may be incomplete while this member is not serving)"));
         yield return ("tree", $"{Text(s.Nodes)} znodes, {Text(s.DataBytes)} bytes");

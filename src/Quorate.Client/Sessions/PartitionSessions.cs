@@ -146,6 +146,13 @@ internal sealed class PartitionSessions(PartitionClient client, string group, in
             Instance = known?.Process.Client ?? 0,
             User = known?.User ?? "",
             Address = known?.Address ?? "",
+            Credential = known?.Credential switch
+            {
+                ClientCredential.None => "none",
+                ClientCredential.Current => "current",
+                ClientCredential.Previous => "previous",
+                _ => "unknown",
+            },
             IsOwn = record.IsRequester,
             Resources = [.. record.Resources.Items.Select(View)],
             HasMoreResources = record.Resources.Next.Length > 0,

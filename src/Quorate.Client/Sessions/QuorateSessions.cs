@@ -95,6 +95,10 @@ public sealed record QuorateSessionInfo(string Id, string Group, int Partition, 
     /// <summary>Gets the address from which the client connects.</summary>
     public string Address { get; init; } = "";
 
+    /// <summary>Gets which of its member's secrets the client uses: <c>current</c>, <c>previous</c>, <c>none</c> or <c>unknown</c>.</summary>
+    /// <remarks>It is unknown if the client is not connected to a reachable member, or that member runs release 0.4.0 or an earlier one.</remarks>
+    public string Credential { get; init; } = "unknown";
+
     /// <summary>Gets whether the session belongs to the client that requested this description.</summary>
     public bool IsOwn { get; init; }
 

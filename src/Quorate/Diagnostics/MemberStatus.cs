@@ -362,4 +362,14 @@ public sealed record MemberView(int Id, string Address, bool Voter, bool Linked,
 
     /// <summary>Gets the number of client connections to the member.</summary>
     public int? Connections { get; init; }
+
+    /// <summary>Gets the number of client connections to the member that have only the key of its previous secret.</summary>
+    /// <remarks>
+    /// The value is <see langword="null"/> if it is unknown: the member has no previous secret, is not connected, or runs release 0.4.0 or
+    /// an earlier one.
+    /// </remarks>
+    public int? PreviousSecretConnections { get; init; }
+
+    /// <summary>Gets when a client or a command last authenticated with the previous secret, if one has since the member started.</summary>
+    public DateTimeOffset? PreviousSecretUsedAt { get; init; }
 }

@@ -40,6 +40,9 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     /// <summary>Gets the challenges with which commands prove the secret, or null if the member has none.</summary>
     private SecretChallenges? Challenges { get; init; }
 
+    /// <summary>Returns the record of the previous secret's use, which exists once the member has started.</summary>
+    private Func<PreviousSecretUse?> PreviousSecretUse { get; init; } = static () => null;
+
     public static HttpAccess Of(IServed member, QuorateOptions options)
     {
         string[] addresses = [options.Peer, options.ZooKeeper, .. options.ParseMembers().Select(static m => m.Address)];
@@ -52,6 +55,7 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         {
             Tokens = s_tokens.GetValue(member, _ => new SignInTokens(key, FindUser, TimeProvider.System)),
             Challenges = options.Secret.Length == 0 ? null : new SecretChallenges(options, TimeProvider.System),
+            PreviousSecretUse = () => hosted is null ? null : MemberRunner.Of(hosted).Tls?.PreviousSecretUse,
             AwaitsUsers = () => allowsUsers && hosted?.Users is null,
         };
     }
@@ -96,8 +100,13 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
             || !HttpMethods.IsPost(request.Method)
         )
             return false;
-        if (Challenges.TryRedeem(request.Headers[SecretChallenges.ProofHeader].ToString(), row.Route + request.QueryString.Value))
+        string proof = request.Headers[SecretChallenges.ProofHeader].ToString();
+        if (Challenges.TryRedeem(proof, row.Route + request.QueryString.Value, out bool needsPrevious))
+        {
+            if (needsPrevious)
+                PreviousSecretUse()?.Record(context.Connection.RemoteIpAddress);
             return true;
+        }
         context.Response.Headers[SecretChallenges.ChallengeHeader] = Challenges.Issue();
         return false;
     }

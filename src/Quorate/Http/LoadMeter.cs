@@ -43,6 +43,8 @@ internal sealed class LoadMeter(MemberRunner runner)
             HasBackupFailed = backups?.Failure is not null,
             BackupIntervalMillis = backups is null ? -1 : runner.Options.BackupIntervalMs,
             BackupMillis = backups?.NewestMillis ?? 0,
+            PreviousSecretConnections = runner.Tls?.PreviousSecretUse is null ? null : runner.Network.PreviousSecretCount,
+            PreviousSecretMillis = runner.Tls?.PreviousSecretUse?.LastMillis ?? 0,
         };
     }
 

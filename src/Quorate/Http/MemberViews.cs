@@ -68,6 +68,8 @@ internal static class MemberViews
             DiskBytes = Known(load?.Measured.DiskBytes),
             RequestsPerSecond = load?.Measured.RequestsPerSecond,
             Connections = member.Sessions.ConnectionCount,
+            PreviousSecretConnections = load?.Measured.PreviousSecretConnections,
+            PreviousSecretUsedAt = KnownTime(load?.Measured.PreviousSecretMillis),
             Labels = Labels.Text(member.Options.Labels),
         };
     }
@@ -91,9 +93,16 @@ internal static class MemberViews
             DiskBytes = Known(load?.Measured.DiskBytes),
             RequestsPerSecond = load?.Measured.RequestsPerSecond,
             Connections = load?.Connections,
+            PreviousSecretConnections = load?.Measured.PreviousSecretConnections,
+            PreviousSecretUsedAt = KnownTime(load?.Measured.PreviousSecretMillis),
             Labels = Labels.Text(member.Facts.Of(m.Id)?.Labels ?? []),
         };
     }
+
+    private static DateTimeOffset? KnownTime(long? wallMillis) =>
+        wallMillis > 0 && wallMillis <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+            ? DateTimeOffset.FromUnixTimeMilliseconds(wallMillis.Value)
+            : null;
 
     private static long? Known(long? bytes) => bytes < 0 ? null : bytes;
 }

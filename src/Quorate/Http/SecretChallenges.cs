@@ -32,12 +32,16 @@ internal sealed class SecretChallenges(QuorateOptions options, TimeProvider time
     }
 
     /// <summary>Determines whether a proof is valid for the request, and if so uses up its challenge.</summary>
-    public bool TryRedeem(string proof, string request)
+    /// <param name="needsPrevious">Whether the proof is valid only for the previous secret.</param>
+    public bool TryRedeem(string proof, string request, out bool needsPrevious)
     {
+        needsPrevious = false;
         if (proof.Split('.', 4) is not [var nonce, var seal, .. var answers] || !AreEqual(seal, Sign(_sealKey, nonce)))
             return false;
-        if (!AnswersOf(options, $"{nonce}.{seal}", request).Any(expected => answers.Any(answer => AreEqual(answer, expected))))
+        bool[] proved = [.. AnswersOf(options, $"{nonce}.{seal}", request).Select(expected => answers.Any(a => AreEqual(a, expected)))];
+        if (!proved.Contains(true))
             return false;
+        needsPrevious = !proved[0];
         long issuedAt = BinaryPrimitives.ReadInt64LittleEndian(Convert.FromHexString(nonce));
         lock (_used)
         {

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using Quorate.Transport.Sockets;
 using Quorate.Wire.Tls;
 
@@ -17,6 +19,7 @@ internal sealed class MemberTls
     {
         _options = options;
         _eventLog = eventLog;
+        PreviousSecretUse = options.PreviousSecret.Length > 0 ? new(eventLog) : null;
         _secretForPeers = SecretIdentity.ForPeers(options);
         _secretForClients = SecretIdentity.ForClients(options);
         if (options.TlsFiles is { } forClients)
@@ -63,6 +66,9 @@ internal sealed class MemberTls
         }
     }
 
+    /// <summary>Gets the record of the previous secret's use, or null if the member has no such secret.</summary>
+    public PreviousSecretUse? PreviousSecretUse { get; }
+
     /// <summary>Gets the validity of the certificates that are in use now.</summary>
     public IReadOnlyList<CertificateExpiry> Expiries =>
         [.. CertificateExpiry.Of(_certificates?.Current, _peerCertificates == _certificates ? null : _peerCertificates?.Current)];
@@ -81,7 +87,7 @@ internal sealed class MemberTls
         )
             return;
         // A member that accepts a connection knows only its address.
-        string? host = files.Rules.ChecksClientName || System.Net.IPAddress.TryParse(own.Host, out _) ? null : own.Host;
+        string? host = files.Rules.ChecksClientName || IPAddress.TryParse(own.Host, out _) ? null : own.Host;
         try
         {
             var mismatches = Array.ConvertAll(Endpoints.Resolve(own.Host, own.QuorumPort), at =>
@@ -160,6 +166,7 @@ internal sealed class MemberTls
             return null;
         var handshakes = new PortHandshakes(_secretForClients, ClientCertificatePolicy.Need)
         {
+            CredentialOf = CredentialOf,
             PlaintextRefusal = SecretSettings.OpensClientPort(_options) ? null : prefix => KeyRefusal.For(prefix, _options.Label),
         };
         return new TlsNetwork(network, handshakes, new HandshakeFailureLog(_eventLog, areMembers: false))
@@ -167,6 +174,15 @@ internal sealed class MemberTls
             SharesPorts = true,
             ThreadCount = TlsNetwork.ThreadsForClients,
         };
+    }
+
+    /// <summary>Classifies a trusted caller of the client port. The first endorser is that of the current secret.</summary>
+    private ClientCredential CredentialOf(X509Certificate? shown, IPAddress from)
+    {
+        if (PreviousSecretUse is null || Endorsements.IsEndorsed(shown, [_secretForClients!.Current.Endorsers[0]]))
+            return ClientCredential.Current;
+        PreviousSecretUse.Record(from);
+        return ClientCredential.Previous;
     }
 
     private ClientCertificatePolicy PeerMode => PortSettings.PeerCertificateMode(_options.Compatibility);

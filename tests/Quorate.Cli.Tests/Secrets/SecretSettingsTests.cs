@@ -119,14 +119,14 @@ public sealed class SecretSettingsTests
         string late = SecretChallenges.Prove(options, member.Issue(), Request);
         time.Advance(TimeSpan.FromMinutes(1));
 
-        Assert.False(member.TryRedeem(SecretChallenges.Prove(new() { Secret = Other }, member.Issue(), Request), Request));
-        Assert.False(member.TryRedeem(member.Issue(), Request));
-        Assert.False(member.TryRedeem(proof, "/api/members/remove?id=3"));
-        Assert.False(new SecretChallenges(options, time).TryRedeem(proof, Request));
-        Assert.True(member.TryRedeem(proof, Request));
-        Assert.False(member.TryRedeem(proof, Request));
+        Assert.False(member.TryRedeem(SecretChallenges.Prove(new() { Secret = Other }, member.Issue(), Request), Request, out _));
+        Assert.False(member.TryRedeem(member.Issue(), Request, out _));
+        Assert.False(member.TryRedeem(proof, "/api/members/remove?id=3", out _));
+        Assert.False(new SecretChallenges(options, time).TryRedeem(proof, Request, out _));
+        Assert.True(member.TryRedeem(proof, Request, out _));
+        Assert.False(member.TryRedeem(proof, Request, out _));
         time.Advance(TimeSpan.FromMilliseconds(1));
-        Assert.False(member.TryRedeem(late, Request));
+        Assert.False(member.TryRedeem(late, Request, out _));
     }
 
     [Fact]

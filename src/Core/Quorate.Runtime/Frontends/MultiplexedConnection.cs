@@ -189,6 +189,7 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
                 RemoteAddress = Socket.RemoteAddress,
                 IsSecure = Socket.IsSecure,
                 Certificate = Socket.Certificate,
+                Credential = Socket.Credential,
             },
             id
         );

@@ -39,6 +39,12 @@ internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, lon
     /// <summary>Gets the sender's wall clock, which the event loop adds, or 0 if the release does not report it.</summary>
     public long WallMillis { get; init; }
 
+    /// <summary>Gets the client connections that rely on the previous secret, or null without one or if the release does not report it.</summary>
+    public int? PreviousSecretConnections { get; init; }
+
+    /// <summary>Gets the Unix time at which a client has last authenticated with the previous secret, or 0.</summary>
+    public long PreviousSecretMillis { get; init; }
+
     /// <summary>Lists the numbers that were added to frames and flight records over time. New ones go at the end.</summary>
     public long[] OptionalNumbers() =>
         [
@@ -51,6 +57,8 @@ internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, lon
             HasBackupFailed ? 1 : 0,
             ClusterBackupMillis,
             WallMillis,
+            PreviousSecretConnections + 1L ?? 0,
+            PreviousSecretMillis,
         ];
 
     /// <summary>Sets the <see cref="OptionalNumbers"/>. Those that an older release did not send are 0.</summary>
@@ -66,6 +74,8 @@ internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, lon
             HasBackupFailed = numbers.ElementAtOrDefault(6) != 0,
             ClusterBackupMillis = numbers.ElementAtOrDefault(7),
             WallMillis = numbers.ElementAtOrDefault(8),
+            PreviousSecretConnections = numbers.ElementAtOrDefault(9) is > 0 and <= int.MaxValue and var next ? (int)next - 1 : null,
+            PreviousSecretMillis = numbers.ElementAtOrDefault(10),
         };
 }
 

@@ -43,7 +43,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     internal int ListIndex { get; set; }
 
     internal ClientAccess Access { get; private set; } = null!;
-    public override ClientDescription Description => new("typed", _clientName, Access.UserName, Remote) { Process = _process };
+    public override ClientDescription Description =>
+        new("typed", _clientName, Access.UserName, Remote) { Process = _process, Credential = _connection.Credential };
 
     /// <summary>Gets the encoded author of this client's changes.</summary>
     internal byte[] Author => _author ??= new ChangeAuthor(Access.UserName, _clientName, _process.Application, _process.Id).ToBytes();

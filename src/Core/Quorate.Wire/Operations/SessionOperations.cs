@@ -84,15 +84,17 @@ internal readonly record struct SessionId(long Number, int? Partition)
 }
 
 /// <summary>
-/// What a member knows about the client of a session. It is not replicated. It is encoded as Int64 session and four strings. If the process
-/// is known, a second record follows, which older readers take for that of the unused session 0: Int64 0; Sized
-/// <see cref="ClientProcess"/>; three empty strings.
+/// What a member knows about the client of a session. It is not replicated. It is encoded as Int64 session and four strings. A second
+/// record follows, which older readers take for that of the unused session 0: Int64 0; Sized <see cref="ClientProcess"/> and Byte
+/// <see cref="ClientCredential"/>; three empty strings. Release 0.4.0 omits that byte, and the record if the process is unknown.
 /// </summary>
 internal sealed record ClientDescription(string Protocol, string Name, string User, string Address)
 {
     private const int EmptyStringsBytes = 3 * sizeof(int);
 
     public ClientProcess Process { get; init; } = ClientProcess.Unknown;
+
+    public ClientCredential Credential { get; init; }
 
     /// <summary>Reads descriptions up to the end, by session.</summary>
     public static Dictionary<long, ClientDescription> ReadAll(ref ByteReader r)
@@ -101,9 +103,9 @@ internal sealed record ClientDescription(string Protocol, string Name, string Us
         for (long last = 0; r.Ok && !r.AtEnd; )
         {
             if (r.Int64() is not 0 and var session)
-                clients[last = session] = new(r.Text(), r.Text(), r.Text(), r.Text());
-            else if (ReadProcess(ref r) is var process && last != 0)
-                clients[last] = clients[last] with { Process = process };
+                clients[last = session] = new(r.Text(), r.Text(), r.Text(), r.Text()) { Credential = ClientCredential.Unknown };
+            else if (ReadDetails(ref r) is var (process, credential) && last != 0)
+                clients[last] = clients[last] with { Process = process, Credential = credential };
         }
         return clients;
     }
@@ -117,20 +119,19 @@ internal sealed record ClientDescription(string Protocol, string Name, string Us
         into.Text(Truncate(Name));
         into.Text(Truncate(User));
         into.Text(Address);
-        if (Process == ClientProcess.Unknown)
-            return;
-        var process = new ByteWriter(128);
-        Process.Write(process);
+        var details = new ByteWriter(128);
+        Process.Write(details);
+        details.Byte((byte)Credential);
         into.Int64(0);
-        into.Sized(process.Written);
+        into.Sized(details.Written);
         into.Take(EmptyStringsBytes).Clear();
     }
 
-    private static ClientProcess ReadProcess(ref ByteReader r)
+    private static (ClientProcess, ClientCredential) ReadDetails(ref ByteReader r)
     {
-        var process = new ByteReader(r.Sized());
+        var details = new ByteReader(r.Sized());
         r.Bytes(EmptyStringsBytes);
-        return ClientProcess.Read(ref process);
+        return (ClientProcess.Read(ref details), details.AtEnd ? ClientCredential.Unknown : (ClientCredential)details.Byte());
     }
 }
 

@@ -40,7 +40,8 @@ internal sealed class ZooKeeperConnection : ReplyingConnection
         _identities = new ConnectionIdentities(this, _audit, frontend.Options.Authentication.WithCertificate(identities, connection));
     }
 
-    public override Quorate.Wire.ClientDescription Description => new("zookeeper", "", _identities.User, Remote);
+    public override Quorate.Wire.ClientDescription Description =>
+        new("zookeeper", "", _identities.User, Remote) { Credential = _connection.Credential };
 
     internal ConnectionSummary Summary => new(Remote, IsSecure, _connection.Reading, _queue?.Count ?? 0, Metrics.Received, Metrics.Sent);
 

@@ -32,6 +32,10 @@ internal sealed record SessionJson(
     /// <summary>An id that all sessions of one client share.</summary>
     public string? Instance { get; init; }
 
+    /// <summary>Which of its member's secrets the client uses.</summary>
+    [AllowedValues("current", "previous", "none", "unknown")]
+    public string Credential { get; init; } = "unknown";
+
     public static SessionJson Of(QuorateSessionInfo session) =>
         new(
             session.Id,
@@ -50,6 +54,7 @@ internal sealed record SessionJson(
         {
             Application = IfAny(session.Application),
             Process = IfAny(session.ProcessId),
+            Credential = session.Credential,
             Instance = session.Instance == 0 ? null : session.Instance.ToString("x16", CultureInfo.InvariantCulture),
         };
 }

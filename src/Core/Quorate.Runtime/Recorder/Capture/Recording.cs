@@ -199,6 +199,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         e.Var(connection.Number);
         e.Text(connection.RemoteAddress);
         e.Var(_listeners.IndexOf(accept));
+        e.Var((int)connection.Credential);
     }
 
     public override void Dialed(Connection connection)
@@ -441,6 +442,7 @@ internal sealed class Recording : NetworkTap, IDisposable
     private void WriteConnection(ByteWriter w, in ConnectionState state)
     {
         var connection = state.Connection;
+        w.Var((int)connection.Credential);
         w.Bool(connection.Urgent);
         w.Bool(connection.Reading);
         w.Bool(state.Connecting);

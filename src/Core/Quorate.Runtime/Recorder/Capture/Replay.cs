@@ -162,6 +162,7 @@ internal sealed class Replay
     private static (ReplayConnection, IConnectionOwner?) ReadConnection(ImageReader image)
     {
         var connection = (ReplayConnection)image.Ref()!;
+        connection.Credential = (ClientCredential)image.Var();
         connection.Urgent = image.Byte() != 0;
         connection.Reading = image.Byte() != 0;
         connection.Connecting = image.Byte() != 0;
@@ -290,6 +291,7 @@ internal sealed class Replay
         if ((uint)listener >= (uint)_network.Listeners.Count)
             throw new ReplayDifference("the flight record has a connection on a listener that the member does not have");
         var connection = _network.Add(number, remote);
+        connection.Credential = (ClientCredential)_record.Var();
         connection.Owner = _network.Listeners[listener](connection);
         if (connection.Owner is null)
             connection.Abort();

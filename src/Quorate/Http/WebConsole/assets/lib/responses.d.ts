@@ -377,6 +377,8 @@ export interface MemberView {
   diskBytes: number | null;
   requestsPerSecond: number | null;
   connections: number | null;
+  previousSecretConnections: number | null;
+  previousSecretUsedAt: string | null;
 }
 
 export interface MemoryPart {
@@ -585,6 +587,7 @@ export interface Session {
   application?: string;
   process?: number;
   instance?: string;
+  credential: 'current' | 'previous' | 'none' | 'unknown';
 }
 
 export interface SessionHolder {

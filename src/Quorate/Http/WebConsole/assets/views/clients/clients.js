@@ -64,7 +64,8 @@ const byClient = sessions => [...Map.groupBy(sessions, one => one.instance ?? on
 
 /** @param {Session[]} sessions */
 function clientCell(sessions) {
-  const [first] = sessions, details = [processOf(first), first.address, first.user].filter(Boolean);
+  const secret = sessions.some(one => one.credential === 'previous') ? 'previous secret' : '';
+  const [first] = sessions, details = [processOf(first), first.address, first.user, secret].filter(Boolean);
   const main = sessions.find(one => one.resources.length > 0) ?? first;
   return [
     h('a', { href: href('clients', { session: main.id }) }, nameOf(first)),

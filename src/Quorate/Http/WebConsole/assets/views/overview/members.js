@@ -28,6 +28,11 @@ const optional = [
   { title: 'Requests/s', field: 'requestsPerSecond', kind: 'number', cell: row => number(row.requestsPerSecond) },
   { title: 'Connections', field: 'connections', kind: 'number', cell: row => number(row.connections) },
   {
+    title: 'Previous secret', field: 'previousSecretConnections', kind: 'number',
+    cell: ({ previousSecretConnections: connections, previousSecretUsedAt: at }) =>
+      noted(connections == null ? 'Unknown' : count(connections, 'connection'), at != null && `last login ${dateTime(Date.parse(at))}`),
+  },
+  {
     title: 'Memory', field: 'memoryBytes', kind: 'number',
     cell: ({ memoryBytes, memoryBudget, memoryLevel = 'normal' }) =>
       noted(bytes(memoryBytes), memoryBudget != null && `of ${bytes(memoryBudget)}`, memoryTones[memoryLevel]),
