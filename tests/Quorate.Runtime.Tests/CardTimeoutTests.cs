@@ -43,7 +43,7 @@ public class CardTimeoutTests
 
         public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => address;
 
-        public InstanceCard CreateCard() => new("shop", 1, "b:1");
+        public InstanceCard CreateCard(string receiver) => new("shop", 1, "b:1");
 
         public void OnCard(string address, InstanceCard card) { }
 
