@@ -31,7 +31,7 @@ internal sealed class GroupOperator : SingleCoreClient
     /// <summary>The last refusal, or an empty string.</summary>
     public string Refusal { get; private set; } = "";
 
-    /// <summary>Gets a value indicating whether the last command was refused because the release of a member was unknown.</summary>
+    /// <summary>Gets a value indicating whether the last command was refused because disks were full, or the release of a member was unknown.</summary>
     public bool MustRetry { get; private set; }
 
     public void Create(
@@ -106,7 +106,7 @@ internal sealed class GroupOperator : SingleCoreClient
             else
             {
                 owner.Refusal = $"{operation}: {code} {rest.Text()}";
-                owner.MustRetry = owner.Refusal.Contains("may run an older release", StringComparison.Ordinal);
+                owner.MustRetry = code == AnswerCode.NoRoom || owner.Refusal.Contains("may run an older release", StringComparison.Ordinal);
             }
         }
 
