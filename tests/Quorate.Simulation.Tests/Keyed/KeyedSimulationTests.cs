@@ -22,6 +22,14 @@ public class KeyedSimulationTests(ITestOutputHelper output)
     public void The_group_is_created_although_a_member_crashes_before_the_first_command() => SeededRun.AssertPasses(50, s_options);
 
     [Fact]
+    public void The_group_is_created_although_the_disks_are_full_at_the_first_command() =>
+        SeededRun.AssertPasses(1095, s_options with { FaultMicros = 3_000_000 });
+
+    [Fact]
+    public void An_older_copy_is_not_kept_for_a_memory_group() =>
+        SeededRun.AssertPasses(1137, s_options with { Protocol = "zab", FaultMicros = 3_000_000 });
+
+    [Fact]
     public void Every_invariant_holds_in_a_group_partitioned_by_key()
     {
         List<KeyStats> seen = [];

@@ -60,7 +60,8 @@ internal sealed class ClusterSurvey(Member member)
         if (!member.Serving)
             return "the other members are not serving"; // so their logs and their catalog may be outdated
         var needing = member.Groups?.Catalog.Groups.FirstOrDefault(group =>
-            group.State == GroupState.Listed && group.Partitions.Any(p => Needs(group, Of(group, p)))
+            group is { State: GroupState.Listed, Storage: not GroupRow.Memory } // no directory has the data of a memory group
+            && group.Partitions.Any(p => Needs(group, Of(group, p)))
         );
         return needing is null ? "" : $"group {needing.Name} cannot continue without this member";
 
