@@ -57,6 +57,8 @@ internal sealed class Namesake(ClusterSighting sighting, Past past, bool hasQuor
             ? new(Sighting with { Stage = ClusterStage.HasServed, CreatedMillis = 0 }, true, Serves, false, false, true)
             : new(Sighting, true, Serves, hasQuorum, Yields, false);
 
+    public bool Dismisses(RivalCard card, long now) => !isOfEarlierRelease && RivalRules.Dismisses(Sighting, _servedAt, card, now);
+
     /// <summary>Runs a poll. Whatever is not given is known to be absent.</summary>
     public void Poll(long now, RivalCard? card = null, ClusterSighting? notice = null, bool hasAskedAll = true, bool hasReadNotices = true)
     {

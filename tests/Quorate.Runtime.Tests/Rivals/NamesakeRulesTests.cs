@@ -50,6 +50,26 @@ public class NamesakeRulesTests
         }
     }
 
+    [Fact]
+    public void A_serving_successor_outlasts_a_given_up_cluster_that_cannot_yield_and_no_other_is_dismissed()
+    {
+        foreach (var pair in NamesakePair.All)
+        {
+            bool isDismissed = pair.Later.Dismisses(pair.Earlier.Card, Second);
+            Assert.True(isDismissed == pair is { IsOrdered: true, Earlier.IsOfEarlierRelease: true, Later.Serves: true }, $"{pair}");
+            Assert.False(pair.Earlier.Dismisses(pair.Later.Card, Second));
+            if (!isDismissed || pair.Later.Sighting.Origin == 0)
+                continue;
+
+            pair.Later.Poll(Second, pair.Earlier.Card);
+            for (long now = 2 * Second; now < MeetingMicros; now += Second)
+            {
+                pair.Later.Poll(now);
+                Assert.True(pair.Later.Serves == (!pair.Earlier.Serves || now >= Second + LockMicros), $"{pair}, at {now} µs");
+            }
+        }
+    }
+
     /// <summary>Lists the pairs, as earlier and later cluster, that can end with an operator having to choose although one has a quorum.</summary>
     [Fact]
     public void Neither_cluster_serves_only_in_these_pairs()

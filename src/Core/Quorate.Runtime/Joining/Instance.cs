@@ -185,7 +185,11 @@ internal sealed class Instance : ICardHandler, IDisposable
 
     void ICardHandler.OnCard(string address, InstanceCard card) => View.OnCard(address, card, Directory.Directory, _now);
 
-    void ICardHandler.OnCall(InstanceCard card) => _candidate?.OnCall(card);
+    InstanceCard ICardHandler.OnCall(InstanceCard card)
+    {
+        _candidate?.OnCall(card);
+        return Managed?.Namesakes.Dismiss(card) ?? ((ICardHandler)this).CreateCard(card.Address);
+    }
 
     void ICardHandler.OnFailure(string address, CloseReason reason) => View.OnFailure(address, reason, _now);
 }

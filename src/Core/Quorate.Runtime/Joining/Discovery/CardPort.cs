@@ -11,8 +11,8 @@ internal interface ICardHandler
     /// <param name="address">The address that was dialed, or the advertised one of a caller.</param>
     void OnCard(string address, InstanceCard card);
 
-    /// <summary>Called after <see cref="OnCard"/> if the other instance has dialed.</summary>
-    void OnCall(InstanceCard card);
+    /// <summary>Called after <see cref="OnCard"/> if the other instance has dialed. Returns the answer.</summary>
+    InstanceCard OnCall(InstanceCard card);
 
     void OnFailure(string address, CloseReason reason);
 }
@@ -112,10 +112,7 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
         End(exchange);
         handler.OnCard(exchange.Address ?? card.Address, card);
         if (exchange.Address is null)
-        {
-            handler.OnCall(card);
-            SendCard(exchange.Connection!, card.Address, isDialed: false);
-        }
+            SendCard(exchange.Connection!, handler.OnCall(card));
         exchange.Connection!.Close();
         return bytes.Length;
     }
@@ -130,10 +127,12 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
         return bytes.Length;
     }
 
-    private void SendCard(Connection connection, string receiver, bool isDialed)
+    private void Introduce(Connection connection, string dialed) => SendCard(connection, handler.CreateCard(dialed) with { Dialed = dialed });
+
+    private static void SendCard(Connection connection, InstanceCard card)
     {
         int start = Frame.Begin(connection.Output, FrameKind.Card);
-        (handler.CreateCard(receiver) with { Dialed = isDialed ? receiver : "" }).Write(connection.Output);
+        card.Write(connection.Output);
         Frame.End(connection.Output, start);
         connection.Flush();
     }
@@ -181,7 +180,7 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
         public void OnConnected(Connection connection)
         {
             (Connection, _hasReachedProcess) = (connection, true);
-            port.SendCard(connection, address!, isDialed: true);
+            port.Introduce(connection, address!);
         }
 
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes) => port.Receive(this, bytes);

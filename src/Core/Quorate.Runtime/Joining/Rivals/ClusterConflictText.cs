@@ -9,6 +9,9 @@ internal static class ClusterConflictText
 {
     private const string Heading = "two clusters answer in one member list: ";
 
+    private const string KeepData =
+        ". Copy a data directory before you empty it, or stop a member with a disposable disk: it may have writes that the other cluster lacks";
+
     /// <summary>Describes the members of other clusters, or returns an empty string if there are none.</summary>
     /// <param name="own">This member's cluster.</param>
     /// <param name="origin">The cluster from which it was restored or recovered, or 0.</param>
@@ -23,7 +26,7 @@ internal static class ClusterConflictText
                 .GroupBy(static a => a.Claim.Cluster)
                 .Select(same => Describe(own, origin, [.. same])),
         ];
-        return clusters.Length == 0 ? "" : Heading + ListFormat.JoinTruncated(clusters, "; ");
+        return clusters.Length == 0 ? "" : Heading + ListFormat.JoinTruncated(clusters, "; ") + KeepData;
     }
 
     public static string WrongDirectory(ulong own, ulong listed) =>
@@ -36,7 +39,8 @@ internal static class ClusterConflictText
         + (caller is { } c ? $"member {c.Id.Value} ({c.Address}) of cluster {ClusterIds.Format(c.Cluster)}" : "another cluster")
         + " expects its own members at the addresses of this cluster. To join that cluster, stop all members of this one, and start them "
         + "with empty data directories and the full --members list. To keep this cluster, list only its members, and stop the other one "
-        + "or remove these members from it";
+        + "or remove these members from it"
+        + KeepData;
 
     public static string SeenBy(ReplicaId peer) => $"{Heading}the status of member {peer.Value} names the members of the other cluster";
 

@@ -35,6 +35,25 @@ internal sealed class NamesakeClusters(Instance instance, Member member)
     /// <summary>Counts a past card too: handshakes are remembered for a while after a cluster was cut off or retired.</summary>
     public bool HasCardOf(ulong cluster) => _clustersWithCards.Contains(cluster);
 
+    /// <summary>
+    /// Returns the answer that makes a caller of release 0.3.0 set its data aside, or <see langword="null"/> if it may stay. The answer
+    /// states this cluster's members as the last configuration of the caller's cluster (joining.md §7.2).
+    /// </summary>
+    public InstanceCard? Dismiss(InstanceCard caller)
+    {
+        if (caller.Member is not { } theirs || !RivalRules.Dismisses(Own, _servedAt, RivalCard.Of(caller), member.Now.Micros))
+            return null;
+        _clustersWithCards.Add(theirs.Cluster);
+        member.Notes.Log(
+            LogEvent.ClusterConflict,
+            Severity.Warning,
+            $"the member at {caller.Address} has returned with {ClusterText.NameOf(theirs.Cluster)}, which an operator has confirmed as "
+                + "gone. It runs release 0.3.0, so it is told to set its data aside"
+        );
+        var last = new ConfigurationAt(long.MaxValue, Own.Members.Configuration);
+        return instance.CreateCard() with { Sighting = caller.Sighting, Member = new(member.Options.Self, theirs.Record, last) };
+    }
+
     public void Poll(long now)
     {
         ObserveOwnCluster(now);

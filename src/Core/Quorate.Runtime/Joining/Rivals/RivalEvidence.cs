@@ -83,7 +83,7 @@ internal sealed record CardFinding(ClusterSighting? Rival, bool StopsPeers, long
 
 /// <summary>The claim of a member of another cluster in a handshake.</summary>
 /// <param name="Calls">Whether its cluster dials this member.</param>
-/// <param name="HasCard">Whether its cluster has sent a card, and is of a release that yields.</param>
+/// <param name="HasCard">Whether its cluster has sent a card, and is of a release that yields or has been dismissed.</param>
 internal readonly record struct RivalClaim(ClusterClaim Claim, bool Calls, bool HasCard);
 
 /// <summary>What a member has learned from handshakes and its peers' reports, and its own situation (storage.md §6.6).</summary>

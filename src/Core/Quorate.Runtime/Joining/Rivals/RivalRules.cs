@@ -73,6 +73,13 @@ internal static class RivalRules
         return found with { Reported = found.Rival ?? answering?.Sighting ?? seen.Successor };
     }
 
+    /// <summary>
+    /// Determines whether a member of another cluster is told that it has been removed, because its release does not yield. A dormant
+    /// successor leaves the choice to an operator, because the other cluster may have served in its place for a long time.
+    /// </summary>
+    public static bool Dismisses(ClusterSighting own, long servedAt, RivalCard card, long now) =>
+        card is { IsMember: true, IsOfEarlierRelease: true } && own.Supersedes(card.Sighting) && now - servedAt < DormantMicros;
+
     /// <summary>Determines whether a cluster was restored while this one kept serving, without being named as its replacement.</summary>
     public static bool IsDrill(ClusterSighting notice, ClusterSighting own, long servingSinceMillis) =>
         !notice.Supersedes(own) && notice.CreatedMillis >= servingSinceMillis;
