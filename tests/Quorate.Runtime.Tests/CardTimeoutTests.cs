@@ -47,7 +47,7 @@ public class CardTimeoutTests
 
         public void OnCard(string address, InstanceCard card) { }
 
-        public InstanceCard OnCall(InstanceCard card) { }
+        public InstanceCard OnCall(InstanceCard card) => CreateCard(card.Address);
 
         public void OnFailure(string address, CloseReason reason) => Failure = reason;
 

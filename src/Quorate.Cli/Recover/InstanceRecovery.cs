@@ -11,62 +11,99 @@ namespace Quorate.Cli.Recover;
 /// <param name="Order">The new cluster, if <paramref name="Creates"/> is set.</param>
 /// <param name="Retired">The cluster to retire, or null.</param>
 /// <param name="Gone">The addresses or ids that are confirmed as gone.</param>
-internal sealed record RecoveryChoice(
-    RecoveryOrder Order,
-    bool Creates,
-    ulong? Retired,
-    string[] Gone,
-    bool AcceptsLowerTokens,
-    bool AcceptsLaterBackup,
-    bool IsConfirmed
-);
+internal sealed record RecoveryChoice(RecoveryOrder Order, bool Creates, ulong? Retired, string[] Gone)
+{
+    /// <summary>Gets the group to recover, or null.</summary>
+    public string? Group { get; init; }
 
-/// <summary>Checks an operator's choice against what the running instances know, and then has it carried out (joining.md §8).</summary>
+    /// <summary>Gets the addresses whose processes are confirmed not to be instances of the cluster.</summary>
+    public string[] Unrelated { get; init; } = [];
+
+    /// <summary>Gets a value indicating whether the backup of the order is a file on this machine.</summary>
+    public bool HasLocalBackup { get; init; }
+
+    public bool AcceptsLowerTokens { get; init; }
+
+    public bool AcceptsLaterBackup { get; init; }
+}
+
+/// <summary>Decides from a survey what to offer, and whether an operator's choice is safe (joining.md §8). It is pure.</summary>
 internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice choice)
 {
     private const long ClockSkewMillis = 1_000;
     private const string RetireAdvice = "Choose the cluster to give up, and repeat this command with --retire CLUSTER";
 
-    /// <summary>Returns the work to do, or null if the operator has made no choice yet.</summary>
-    /// <exception cref="CommandException">The choice is refused or not confirmed.</exception>
-    public Func<RecoverySteps, Task>? Plan()
+    /// <exception cref="CommandException">The choice is refused, or the cluster needs no recovery.</exception>
+    public RecoveryPlan Plan()
     {
+        var clusters = survey.Clusters;
+        var groups = Array.Find(clusters, survey.HasQuorum) is { } intact ? new StalledGroups(survey, intact) : null;
+        if (
+            choice.Retired is null
+            && clusters.Length > 1
+            && (groups is not null || survey.Copies.DistinctBy(static i => i.Card.Member!.Cluster).Count() > 1)
+        )
+            throw Refuse($"several clusters have this name. {RetireAdvice}");
+        if (choice.Retired is null && groups is { IsEmpty: true })
+            throw Refuse("a quorum of the voters answers, so the cluster needs no recovery. If it does not serve, see `quorate status`");
+        if (survey.Running.Except(choice.Unrelated).ToArray() is [_, ..] running)
+            return Advise(SurveyText.Running(running));
         if (choice.Retired is { } retired)
             return PlanRetirement(retired);
-        var (clusters, above) = (survey.Clusters, FindFloor());
-        bool hasQuorum = Array.Exists(clusters, survey.HasQuorum);
-        if (clusters.Length > 1 && (hasQuorum || survey.Copies.DistinctBy(static i => i.Card.Member!.Cluster).Count() > 1))
-            throw Refuse($"several clusters have this name. {RetireAdvice}");
-        if (hasQuorum)
-            throw Refuse("a quorum of the voters answers, so the cluster needs no recovery. If it does not serve, see `quorate status`");
-        Console.WriteLine(SurveyText.Floor(above));
-        if (choice.Creates)
-            return PlanCreation(
-                choice.Order with
-                {
-                    Above = above,
-                    Lost = clusters.MaxBy(cluster => survey.MembersOf(cluster).Length > 0)?.Encode(),
-                    NamesGoneInstances = choice.Gone.Length > 0,
-                }
-            );
-        Console.WriteLine(SurveyText.Choices(survey, Silent(clusters).Select(static silent => silent.Name)));
-        return null;
+        if (groups is not null)
+            return PlanGroup(groups);
+        long above = FindFloor();
+        return choice.Creates
+            ? PlanCreation(above)
+            : Advise($"{SurveyText.Floor(above)}\n{SurveyText.Choices(survey, Silent(clusters).Select(static silent => silent.Name))}");
     }
 
-    private Func<RecoverySteps, Task> PlanCreation(RecoveryOrder order)
+    /// <summary>Lists what is possible. If the operator has chosen something else, that is an error.</summary>
+    private RecoveryPlan.Listing Advise(string advice) =>
+        choice is { Creates: false, Retired: null, Group: null }
+            ? new($"Nothing was changed. {advice}")
+            : throw new CommandException($"nothing was changed. {advice}", 1);
+
+    private RecoveryPlan PlanGroup(StalledGroups groups)
     {
-        RequireGone(survey.Clusters);
+        if (choice.Group is not { } group || !groups.CanRecover(group))
+            return Advise(groups.Advice);
+        if (!Array.Exists(survey.Copies, static i => i.Card.Member is { IsLeader: true, IsServing: true }))
+            throw Refuse("no leader of the cluster answers and serves. See `quorate status`, and repeat this command when one does");
+        RequireGone(groups.LostVotersOf(group).Select(NamesOf));
+        return groups.Plan(group, choice.Order);
+    }
+
+    private RecoveryPlan.Creation PlanCreation(long above)
+    {
+        RequireGone(Silent(survey.Clusters));
         RefuseLaterBackup();
+        var order = choice.Order with
+        {
+            Above = above,
+            Lost = DescribeLostClusters()?.Encode(),
+            NamesGoneInstances = choice.Gone.Length > 0,
+        };
         var (target, stored) = order.Source switch
         {
             RecoverySource.Copies => (survey.Copies.FirstOrDefault() ?? throw Refuse("no running instance has a copy of the data"), null),
             RecoverySource.Backup => FindBackup(order.Backup),
             _ => (survey.Instances[0], null),
         };
-        Console.WriteLine(SurveyText.Consequences(order, stored ?? order.Backup ?? ""));
-        Confirm();
-        return steps => steps.CreateAsync(target, order with { Backup = stored }, localBackup: stored is null ? order.Backup : null);
+        var discarded = order.Source == RecoverySource.Copies ? [] : survey.Copies;
+        string text =
+            $"{SurveyText.Floor(above)}\n{SurveyText.Consequences(order, stored ?? order.Backup ?? "")}{SurveyText.Discarded(discarded)}";
+        return new(text, target, order with { Backup = stored }, stored is null ? order.Backup : null) { Discarded = discarded };
     }
+
+    /// <summary>The operator has named the voters of all known clusters as gone, so none of them may displace the new one.</summary>
+    private ClusterSighting? DescribeLostClusters() =>
+        survey.Clusters.MaxBy(cluster => survey.MembersOf(cluster).Length > 0) is { } lost
+            ? lost with
+            {
+                GivenUp = [.. survey.Clusters.SelectMany(static cluster => cluster.Lineage).Except([lost.Cluster])],
+            }
+            : null;
 
     /// <summary>A backup needs a quorum, so a later one shows that the running instances were only cut off.</summary>
     private void RefuseLaterBackup()
@@ -88,7 +125,7 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
     /// <summary>Returns the instance that restores, and the path there. The path is null if the file is on this machine.</summary>
     private (SurveyedInstance Target, string? Stored) FindBackup(string? given)
     {
-        if (File.Exists(given))
+        if (choice.HasLocalBackup)
             return (survey.Instances[0], null);
         ulong cluster = given is null ? ChooseClusterToRestore() : 0;
         foreach (var (file, holder) in survey.Backups)
@@ -116,7 +153,7 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
             : throw Refuse("the backups may belong to another cluster than the lost one. Choose one with --backup FILE");
     }
 
-    private Func<RecoverySteps, Task> PlanRetirement(ulong id)
+    private RecoveryPlan.Retirement PlanRetirement(ulong id)
     {
         string name = ClusterText.NameOf(id);
         var retired = Array.Find(survey.Clusters, cluster => cluster.Cluster == id) ?? throw Refuse($"no instance knows {name}");
@@ -124,21 +161,22 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
             .Clusters.Where(cluster => cluster.Cluster != id)
             .MaxBy(cluster => (survey.HasQuorum(cluster), survey.MembersOf(cluster).Length))
             ?? throw Refuse($"{name} is the only cluster. To replace it, choose the new data with --use");
-        RequireGone([retired]);
+        if (survey.CopiesOf(kept) is [] && Array.Exists(survey.MembersOf(retired), static i => i.Card.Member!.IsServing))
+            throw Refuse(
+                $"{name} serves, and no running instance has the data of {ClusterText.NameOf(kept.Cluster)}. Start its members first"
+            );
+        RequireGone(Silent([retired]));
         if (MayLowerTokens(retired, kept) && !choice.AcceptsLowerTokens)
             throw Refuse(
                 $"{name} may have issued higher fencing tokens than {ClusterText.NameOf(kept.Cluster)} will, up to {LastTokenOf(retired.Epoch)}. "
                     + "A system that has stored one would refuse the new lock holders. To continue, pass --accept-lower-tokens"
             );
-        Console.WriteLine(
-            $"The members of {name} will set their data aside, and join {ClusterText.NameOf(kept.Cluster)}. No data is merged."
-        );
+        string text = $"The members of {name} will set their data aside, and join {ClusterText.NameOf(kept.Cluster)}. No data is merged.";
         if (retired.HasServed)
-            Console.WriteLine($"Clients of {name} outside the instances may refuse the other cluster until you RESTART them.");
-        if (!survey.HasRootQuorum(kept))
-            Console.WriteLine("That cluster has NO QUORUM, so no client is served until its voters return, or it is recovered.");
-        Confirm();
-        return steps => steps.RetireAsync(retired, kept);
+            text += $"\nClients of {name} outside the instances may refuse the other cluster until you RESTART them.";
+        if (!survey.HasQuorum(kept))
+            text += "\nThat cluster has NO QUORUM, so no client is served until its voters return, or it is recovered.";
+        return new(text, retired, kept) { Discarded = survey.CopiesOf(retired) };
     }
 
     /// <summary>The epoch in a sighting is only an upper bound, so the copies of the kept cluster must show that it is ahead.</summary>
@@ -163,32 +201,20 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
         clusters
             .SelectMany(survey.SilentVotersOf)
             .Where(voter => !Array.Exists(survey.Copies, i => i.Card.Address == voter.Address)) // it has joined the other cluster
-            .Select(static voter => (voter.Address, Id: voter.Id.Value.ToString(CultureInfo.InvariantCulture)))
-            .Select(static voter => (Name: voter.Address.Length > 0 ? voter.Address : voter.Id, Alias: voter.Id))
+            .Select(NamesOf)
             .Concat(survey.Unreachable.Select(static address => (Name: address, Alias: address)))
             .DistinctBy(static silent => silent.Name);
 
-    private void RequireGone(ClusterSighting[] clusters)
+    private static (string Name, string Alias) NamesOf(ConfiguredMember voter) =>
+        (SurveyText.NameOf(voter), voter.Id.Value.ToString(CultureInfo.InvariantCulture));
+
+    private void RequireGone(IEnumerable<(string Name, string Alias)> silent)
     {
-        if (survey.Unusable.Intersect(survey.Unreachable).FirstOrDefault() is { } running)
-            throw Refuse(
-                $"a process runs at {survey.Describe(running)}, and may be a member that is paused, has another secret or runs an earlier "
-                    + "release. Stop it, or remove its address from --join if it is no member"
-            );
-        string[] open =
-        [
-            .. Silent(clusters).Where(s => !choice.Gone.Contains(s.Name) && !choice.Gone.Contains(s.Alias)).Select(static s => s.Name),
-        ];
+        string[] open = [.. silent.Where(s => !choice.Gone.Contains(s.Name) && !choice.Gone.Contains(s.Alias)).Select(static s => s.Name)];
         if (open.Length > 0)
             throw Refuse(
                 $"silent instances may still be serving, or have newer data. If they are gone for good, add --gone {string.Join(',', open)}"
             );
-    }
-
-    private void Confirm()
-    {
-        if (!choice.IsConfirmed)
-            UserConfirmation.Require("", "nothing was changed");
     }
 
     private static CommandException Refuse(string reason) => new($"nothing was changed: {reason}", 1);

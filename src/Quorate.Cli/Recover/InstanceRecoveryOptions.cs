@@ -30,6 +30,11 @@ internal sealed class InstanceRecoveryOptions
         "HOST:PORT,...",
         "With --join: confirm that these silent instances are gone for good"
     );
+    private readonly Option<string[]> _unrelated = Flag.Repeated(
+        "--unrelated",
+        "HOST:PORT,...",
+        "With --join: confirm that the processes at these addresses are no instances of the cluster"
+    );
     private readonly Option<int> _lease = RestoreCommand.MaxLeaseOption();
     private readonly Option<string?> _retire = Flag.Optional<string?>(
         "--retire",
@@ -49,7 +54,7 @@ internal sealed class InstanceRecoveryOptions
     public InstanceRecoveryOptions(Command command)
     {
         int first = command.Options.Count;
-        foreach (var option in new Option[] { _join, _name, _use, _backup, _gone, _lease, _later, _retire, _lower })
+        foreach (var option in new Option[] { _join, _name, _use, _backup, _gone, _unrelated, _lease, _later, _retire, _lower })
             command.Options.Add(option);
         _sources = new ZooCfgOptions(command);
         All = [.. command.Options.Skip(first)];
@@ -58,23 +63,26 @@ internal sealed class InstanceRecoveryOptions
     public Option[] All { get; }
 
     /// <param name="shared">The choices that a recovery of a directory has too.</param>
-    public int Run(ParseResult parsed, RecoveryOrder shared, bool isConfirmed)
+    public int Run(ParseResult parsed, RecoveryOrder shared, string? group, bool isConfirmed)
     {
         var options = ReadSettings(parsed);
-        var choice = ReadChoice(parsed, shared with { Above = Math.Max(shared.Above, options.TokensAbove) }, isConfirmed);
+        var choice = ReadChoice(parsed, shared with { Above = Math.Max(shared.Above, options.TokensAbove) }, group);
         using var client = new RecoveryClient(options);
         var survey = InstanceSurvey.TakeAsync(client, options).GetAwaiter().GetResult();
         foreach (string line in SurveyText.Found(survey).Append(""))
             Console.WriteLine(line);
         if (!Array.Exists(survey.Clusters, survey.HasQuorum))
             survey.InspectBackupsAsync(client).GetAwaiter().GetResult();
-        if (new InstanceRecovery(survey, choice).Plan() is not { } work)
+        var plan = new InstanceRecovery(survey, choice).Plan();
+        Console.WriteLine(plan.Text);
+        if (plan is RecoveryPlan.Listing)
             return 0;
+        if (!isConfirmed)
+            UserConfirmation.Require("", "nothing was changed");
         return Interrupt.Run(async interrupt =>
         {
-            await work(new RecoverySteps(client, survey, interrupt));
-            Console.WriteLine("Done. The instances become ready when the locks of the former cluster have timed out.");
-            Console.WriteLine("If automatic changes were paused in the chosen data, then run `quorate autopilot resume`.");
+            await new RecoverySteps(client, survey, interrupt).RunAsync(plan);
+            Console.WriteLine(SurveyText.Done(plan));
             return 0;
         });
     }
@@ -90,7 +98,7 @@ internal sealed class InstanceRecoveryOptions
             : throw new CommandException("recover needs --data DIR for a stopped member, or --join HOST:PORT for running instances");
     }
 
-    private RecoveryChoice ReadChoice(ParseResult parsed, RecoveryOrder shared, bool isConfirmed)
+    private RecoveryChoice ReadChoice(ParseResult parsed, RecoveryOrder shared, string? group)
     {
         var (use, retire, backup) = (parsed.GetValue(_use), parsed.GetValue(_retire), parsed.GetValue(_backup));
         if (use is not null)
@@ -105,20 +113,20 @@ internal sealed class InstanceRecoveryOptions
             throw new CommandException("--backup needs --use backup");
         if (retire is not null && (use is not null || order.MaxLeaseMillis > 0 || parsed.GetValue<long>("--above") > 0))
             throw new CommandException("--retire creates no cluster, so it cannot be used with --use, --above or --max-lease");
-        string[] gone =
-        [
-            .. (parsed.GetValue(_gone) ?? []).SelectMany(static list => list.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries)),
-        ];
-        return new(
-            order,
-            use is not null,
-            retire is null ? null : ParseCluster(retire),
-            gone,
-            parsed.GetValue(_lower),
-            parsed.GetValue(_later),
-            isConfirmed
-        );
+        if (group is not null && (use is not null || retire is not null || order.AcceptsMissingPartitions))
+            throw new CommandException("--group keeps the cluster, so it cannot be used with --use, --retire or --begin-empty");
+        return new(order, use is not null, retire is null ? null : ParseCluster(retire), ReadList(parsed, _gone))
+        {
+            Group = group,
+            Unrelated = ReadList(parsed, _unrelated),
+            HasLocalBackup = File.Exists(backup),
+            AcceptsLowerTokens = parsed.GetValue(_lower),
+            AcceptsLaterBackup = parsed.GetValue(_later),
+        };
     }
+
+    private static string[] ReadList(ParseResult parsed, Option<string[]> option) =>
+        [.. (parsed.GetValue(option) ?? []).SelectMany(static list => list.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries))];
 
     private static ulong ParseCluster(string text) =>
         ulong.TryParse(

@@ -8,17 +8,24 @@ namespace Quorate.Cli.Recover;
 
 /// <summary>An instance that has answered the recovery command.</summary>
 /// <param name="Address">The address at which it has answered.</param>
-internal sealed record SurveyedInstance(string Address, InstanceCard Card, RecoveryReply Reply);
+internal sealed record SurveyedInstance(string Address, InstanceCard Card, RecoveryReply Reply)
+{
+    /// <summary>Gets the member id. The instance must be a member.</summary>
+    public byte Id => Card.Member!.Id.Value;
+
+    /// <summary>Gets a value indicating whether it has a copy and runs release 0.4.0, which cannot inspect or repair that copy.</summary>
+    public bool IsOfEarlierRelease => Reply.Copy is { Partitions: null };
+}
 
 /// <summary>What the running instances know about the clusters of one name (joining.md §8, step 1).</summary>
-internal sealed class InstanceSurvey
+/// <param name="listed">The addresses that --join names or resolves to.</param>
+internal sealed class InstanceSurvey(string clusterName, string[] listed)
 {
     private readonly List<SurveyedInstance> _answers = [];
     private readonly Dictionary<string, CloseReason> _failures = [];
     private readonly Dictionary<ulong, long?> _backupPositions = [];
     private readonly Dictionary<string, string> _otherNames = [];
     private readonly HashSet<string> _asked = [];
-    private readonly HashSet<string> _listed = [];
 
     /// <summary>Gets each instance once, preferably at its own address, because another may be a load balancer.</summary>
     public SurveyedInstance[] Instances =>
@@ -68,10 +75,10 @@ internal sealed class InstanceSurvey
 
     /// <summary>Gets the resolved addresses at which an unknown instance may run.</summary>
     public IEnumerable<string> Unreachable =>
-        _failures.Where(f => _listed.Contains(f.Key) && f.Value.Kind != CloseKind.Refused).Select(static f => f.Key);
+        _failures.Where(f => listed.Contains(f.Key) && f.Value.Kind != CloseKind.Refused).Select(static f => f.Key);
 
-    /// <summary>Gets the addresses at which a process runs that does not answer the command.</summary>
-    public IEnumerable<string> Unusable =>
+    /// <summary>Gets the addresses at which a process runs that does not answer the command, so that its data is unknown.</summary>
+    public IEnumerable<string> Running =>
         _failures.Where(static f => Contact.StateAfter(f.Value.Kind, f.Key) == ContactState.Unusable).Select(static f => f.Key);
 
     /// <exception cref="CommandException">A name cannot be resolved, an instance refuses, or none answers.</exception>
@@ -80,14 +87,14 @@ internal sealed class InstanceSurvey
         var discovery = await Task.Run(() => new InstanceDiscovery(options, own: default).Run(mayForm: false));
         if (discovery.Failure.Length > 0)
             throw new CommandException($"cannot find all instances: {discovery.Failure}. Correct --join, or remove that name from it", 1);
-        var survey = new InstanceSurvey();
-        survey._listed.UnionWith(discovery.Addresses.Where(static a => a.Source != AddressSource.Mentioned).Select(static a => a.Address));
+        var listed = discovery.Addresses.Where(static a => a.Source != AddressSource.Mentioned).Select(static a => a.Address);
+        var survey = new InstanceSurvey(options.ClusterName, [.. listed]);
         var known = discovery.Addresses.Select(static a => a.Address);
         while (known.Where(survey._asked.Add).ToArray() is { Length: > 0 } next)
         {
             var outcomes = await Task.WhenAll(next.Select(address => client.TryCallAsync(address, new(RecoveryStep.Survey))));
             foreach (var (address, (reply, failure)) in next.Zip(outcomes))
-                survey.Add(address, reply, failure, options.ClusterName);
+                survey.Add(address, reply, failure);
             known = survey.MentionedAddresses();
         }
         return survey._answers.Count > 0
@@ -99,21 +106,49 @@ internal sealed class InstanceSurvey
             );
     }
 
+    /// <summary>Records the reply of an address, or the reason why there is none.</summary>
+    public void Add(string address, RecoveryReply? reply, CloseReason failure)
+    {
+        if (reply?.Error is { } error)
+            throw new CommandException($"{address}: {error}", 1);
+        if (InstanceCard.Decode(reply?.Card) is not { } card)
+            _failures.Add(address, failure);
+        else if (card.ClusterName == clusterName)
+            _answers.Add(new(address, card, reply!));
+        else
+            _otherNames.Add(address, $"an instance of {card.ClusterName} answers there");
+    }
+
     public SurveyedInstance[] MembersOf(ClusterSighting cluster) =>
         Array.FindAll(Instances, i => i.Card.Member?.Cluster == cluster.Cluster);
 
     /// <summary>Returns the silent voters of the root, and of the partitions that have no quorum.</summary>
     public ConfiguredMember[] SilentVotersOf(ClusterSighting cluster)
     {
-        var (members, stalled) = (MembersOf(cluster), VotersOfStalledPartitions(cluster));
+        var (members, stalled) = (MembersOf(cluster), StalledPartitionsOf(cluster).SelectMany(static p => p.Voters).ToHashSet());
         return Array.FindAll(cluster.Members.Configuration.Members, m =>
             (m.Voter || stalled.Contains(m.Id.Value)) && !Array.Exists(members, i => i.Card.Directory == m.Directory)
         );
     }
 
-    public bool HasQuorum(ClusterSighting cluster) => HasRootQuorum(cluster) && VotersOfStalledPartitions(cluster).Length == 0;
+    public SurveyedInstance[] CopiesOf(ClusterSighting cluster) => Array.FindAll(Copies, i => i.Card.Member!.Cluster == cluster.Cluster);
 
-    public bool HasRootQuorum(ClusterSighting cluster)
+    /// <summary>Returns the partitions on disk that need a majority. Those that release 0.4.0 reports have no group and no number.</summary>
+    public SurveyedPartition[] PartitionsOf(ClusterSighting cluster) =>
+        CopiesOf(cluster).MaxBy(static i => (i.Card.Member!.IsServing, i.Card.Member.IsServing && !i.IsOfEarlierRelease))?.Reply.Copy
+            is { } copy
+            ? copy.Partitions ?? Array.ConvertAll(copy.PartitionVoters, static voters => new SurveyedPartition("", 0, voters))
+            : [];
+
+    /// <summary>Returns those partitions of whose voters no majority answers.</summary>
+    public SurveyedPartition[] StalledPartitionsOf(ClusterSighting cluster)
+    {
+        byte[] answering = Array.ConvertAll(CopiesOf(cluster), static i => i.Id);
+        return Array.FindAll(PartitionsOf(cluster), p => 2 * p.Voters.Count(answering.Contains) <= p.Voters.Length);
+    }
+
+    /// <summary>Determines whether the root has a quorum, so that the cluster must not be replaced.</summary>
+    public bool HasQuorum(ClusterSighting cluster)
     {
         var members = MembersOf(cluster);
         int votes = members.Count(i =>
@@ -154,26 +189,6 @@ internal sealed class InstanceSurvey
         copy.ServedMillis == 0 && _backupPositions.GetValueOrDefault(cluster) <= copy.Position
             ? copy.StartedMillis
             : Math.Max(BackupDates.IsInFuture(copy.LastWriteMillis) ? 0 : copy.LastWriteMillis, copy.ServedMillis);
-
-    private byte[] VotersOfStalledPartitions(ClusterSighting cluster)
-    {
-        var copies = Array.FindAll(Copies, i => i.Card.Member!.Cluster == cluster.Cluster);
-        bool Answers(byte id) => Array.Exists(copies, i => i.Card.Member!.Id.Value == id);
-        var partitions = copies.MaxBy(static i => i.Card.Member!.IsServing)?.Reply.Copy!.PartitionVoters ?? [];
-        return [.. partitions.Where(voters => 2 * voters.Count(Answers) <= voters.Length).SelectMany(static voters => voters)];
-    }
-
-    private void Add(string address, RecoveryReply? reply, CloseReason failure, string clusterName)
-    {
-        if (reply?.Error is { } error)
-            throw new CommandException($"{address}: {error}", 1);
-        if (InstanceCard.Decode(reply?.Card) is not { } card)
-            _failures.Add(address, failure);
-        else if (card.ClusterName == clusterName)
-            _answers.Add(new(address, card, reply!));
-        else
-            _otherNames.Add(address, $"an instance of {card.ClusterName} answers there");
-    }
 
     private IEnumerable<string> MentionedAddresses() =>
         _answers

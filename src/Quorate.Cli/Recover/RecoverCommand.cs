@@ -31,7 +31,7 @@ internal static class RecoverCommand
             "NAME",
             "Recover only this group's partitions that have lost their quorum; the other members keep running"
         );
-        var partition = Flag.Optional<int[]>("--partition", "N", "With --group, recover only this partition. May be repeated");
+        var partition = Flag.Optional<int[]>("--partition", "N", "With --data and --group, recover only this partition. May be repeated");
         var yes = Flag.Switch("--yes", "Do not ask for confirmation");
         var command = new Command(
             "recover",
@@ -60,8 +60,13 @@ internal static class RecoverCommand
             CheckAbove(token, parsed.GetValue(high));
             if (parsed.GetValue(data) is null)
             {
-                RefuseAny(parsed, [also, storage, group, partition], "needs --data");
-                return instances.Run(parsed, new(default, token, 0, parsed.GetValue(damage), parsed.GetValue(empty)), parsed.GetValue(yes));
+                RefuseAny(parsed, [also, storage, partition], "needs --data");
+                return instances.Run(
+                    parsed,
+                    new(default, token, 0, parsed.GetValue(damage), parsed.GetValue(empty)),
+                    parsed.GetValue(group),
+                    parsed.GetValue(yes)
+                );
             }
             RefuseAny(parsed, instances.All, "applies to running instances, and cannot be used with --data");
             var request = new DirectoryRequest(

@@ -89,7 +89,7 @@ internal static class RecoverText
     private static string StartOthers(Survivor survivor) =>
         Others(survivor) is { Length: > 0 } others
             ? $"\nStart the others ({others}) with empty data directories. "
-                + "Empty the directories even if those members have run since they were lost."
+                + "Do so even if those members have run since they were lost. Move their old directories away, because they may have newer writes."
             : "";
 
     public static string Done(Survivor survivor, NewCluster cluster) =>
@@ -99,7 +99,8 @@ internal static class RecoverText
 
             Cluster 0x{cluster.ClusterId:x} was created. Start member {survivor.Self.Value} as usual:
                 {Serve(survivor)} --zookeeper HOST:PORT --http HOST:PORT{StartOthers(survivor)}
-            To undo this, stop the member and restore the old data:
+            To undo this, stop the member and restore the old data. If the new cluster has served, its writes are then lost, and you must recover
+            that data again with --above TOKEN before you start the member, because the old cluster would issue lower tokens:
                 mv {cluster.Former} {Path.Join(Path.GetDirectoryName(cluster.Former), "identity")}
             When you no longer need the old data, remove {cluster.Former}. The member deletes the remaining old files at its next start.
             """

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Quorate.Commands;
 using Quorate.Recovery;
 using Quorate.Runtime.Joining;
@@ -8,14 +9,27 @@ namespace Quorate.Cli.Recover;
 internal sealed class RecoverySteps(RecoveryClient client, InstanceSurvey survey, CancellationToken interrupt)
 {
     private static readonly TimeSpan s_renewInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_catchUpTimeout = TimeSpan.FromMinutes(1);
 
-    private RecoveryStep SuspendStep =>
-        Array.Exists(survey.Clusters, survey.HasRootQuorum) ? RecoveryStep.SuspendServing : RecoveryStep.Suspend;
+    public Task RunAsync(RecoveryPlan plan) =>
+        plan switch
+        {
+            RecoveryPlan.Creation creation => CreateAsync(creation.Target, creation.Order, creation.LocalBackup),
+            RecoveryPlan.Retirement retirement => RetireAsync(retirement.Retired, retirement.Kept),
+            RecoveryPlan.GroupRepair repair => RepairAsync(repair),
+            _ => throw new ArgumentException("A listing has no steps.", nameof(plan)),
+        };
 
     /// <param name="localBackup">A backup on this machine that the target needs, or null.</param>
     public Task CreateAsync(SurveyedInstance target, RecoveryOrder order, string? localBackup) =>
-        WhileSuspendedAsync(survey.Instances, SuspendStep, async () =>
+        WhileSuspendedAsync(survey.Instances, RecoveryStep.Suspend, async () =>
         {
+            if (order.Source != RecoverySource.Copies)
+                foreach (
+                    int lease in await Task.WhenAll(survey.Copies.Where(static i => !i.IsOfEarlierRelease).Select(FindLongestLeaseAsync))
+                )
+                    order = order with { MaxLeaseMillis = Math.Max(order.MaxLeaseMillis, lease) };
             foreach (var survivor in survey.Copies.Where(other => order.Source == RecoverySource.Copies && other != target))
                 await CopyStoreAsync(survivor, target);
             if (localBackup is not null)
@@ -40,6 +54,54 @@ internal sealed class RecoverySteps(RecoveryClient client, InstanceSurvey survey
         });
         foreach (var instances in survey.Instances.GroupBy(static i => i.Card.Member is not null).OrderBy(static same => same.Key))
             await CallAllAsync(instances, new(RecoveryStep.Forget, Retired: retired.Cluster, Kept: kept.Encode()));
+    }
+
+    /// <summary>The removal comes first, so that a voter that returns can never form a second quorum (joining.md §8.1).</summary>
+    private async Task RepairAsync(RecoveryPlan.GroupRepair repair)
+    {
+        var members = survey
+            .Copies.Where(static i => i.Card.Member!.IsServing)
+            .Union(repair.Holders.Select(static holder => holder.Member))
+            .ToArray();
+        foreach (var lost in repair.Removed)
+            await Task.WhenAll(
+                members.Select(i => client.CallAsync(i.Address, new(RecoveryStep.RemoveMember, Removed: lost.Directory), interrupt))
+            );
+        foreach (var (holder, order) in repair.Holders)
+        {
+            await WaitForMemoryGroupsAsync(holder);
+            await WhileSuspendedAsync([holder], RecoveryStep.SuspendServing, () =>
+                client.CallAsync(holder.Address, new(RecoveryStep.RecoverPartitions, Order: order))
+            );
+        }
+    }
+
+    /// <summary>The previous holder has lost its replicas in memory. Only the losses that the operator has confirmed are allowed.</summary>
+    private async Task WaitForMemoryGroupsAsync(SurveyedInstance holder)
+    {
+        for (var waited = Stopwatch.StartNew(); ; await Task.Delay(s_pollInterval, interrupt))
+        {
+            var copy = (await client.CallAsync(holder.Address, new(RecoveryStep.Survey), interrupt)).Copy;
+            if (copy?.EndangeredGroups!.Except(holder.Reply.Copy!.EndangeredGroups!).FirstOrDefault() is not { } group)
+                return;
+            if (waited.Elapsed >= s_catchUpTimeout)
+                throw new CommandException(
+                    $"the memory group {group} needs member {holder.Id}, so its partitions were not recovered. Run the command again",
+                    1
+                );
+        }
+    }
+
+    private async Task<int> FindLongestLeaseAsync(SurveyedInstance copy)
+    {
+        var reply = await client.CallAsync(copy.Address, new(RecoveryStep.InspectCopy), interrupt);
+        if (reply.Warnings is [var reason, ..])
+            Console.Error.WriteLine($"warning: the leases of member {copy.Id} are unknown, so only --max-lease covers them: {reason}");
+        else if (reply.LeaseMillis > 0)
+            Console.WriteLine(
+                $"Member {copy.Id} shows a lease or session of {reply.LeaseMillis / 1_000} s, so clients are refused for at least that long."
+            );
+        return reply.LeaseMillis ?? 0;
     }
 
     private async Task WhileSuspendedAsync(SurveyedInstance[] instances, RecoveryStep suspend, Func<Task> work)

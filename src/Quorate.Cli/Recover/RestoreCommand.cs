@@ -118,12 +118,13 @@ internal static class RestoreCommand
             settings.Join.Length > 0
                 ? $"quorate serve --join {settings.Join} --cluster-name {settings.ClusterName} --data {restore.Target.Data}"
             : settings.Compatibility.DataDir.Length == 0 ? $"quorate serve --data {restore.Target.Data}{storage}{others}"
-            : "quorate serve --zoo-cfg FILE --import\nStart any other members in the same way, after emptying their quorate directories.";
+            : "quorate serve --zoo-cfg FILE --import\nStart any other members in the same way, after moving their quorate directories away.";
         Console.WriteLine(
             $"""
             Restored this backup as the new cluster {ClusterIds.Format(cluster)}:
             {BackupVerifyCommand.Describe(contents)}
 
+            Keep the old data directories, which may have newer writes. Copy a disposable one before you stop its member.
             Make sure that no member of the old cluster is running. Then start member {settings.Id}:
                 {start}
             If your application embeds the member, start it with this data directory instead.

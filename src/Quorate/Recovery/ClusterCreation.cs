@@ -50,8 +50,7 @@ internal sealed class ClusterCreation(MemberRunner runner, RecoveryDirectory dir
     private void Recover(FileDisk disk, AutoResetEvent wakeup)
     {
         using var survivors = new SurvivorSet(disk, runner.EventLog);
-        Survivor Read(string data) =>
-            CheckDamage(survivors.LockAndRead(Survivor.Find(disk, data, StorageLevel.Disk) with { SegmentBytes = runner.SegmentBytes }));
+        Survivor Read(string data) => survivors.ReadInstance(data, runner.SegmentBytes, order.AcceptsDamage);
         var survivor = Read(directory.Data);
         foreach (var other in directory.ReceivedCopies.Select(Read))
         {
@@ -67,13 +66,6 @@ internal sealed class ClusterCreation(MemberRunner runner, RecoveryDirectory dir
         while (!cluster.Poll(BootClock.Now()))
             wakeup.WaitOne(PollMillis);
     }
-
-    private Survivor CheckDamage(Survivor survivor) =>
-        survivor.Damage.Count == 0 || order.AcceptsDamage
-            ? survivor
-            : throw new StorageRefusal(
-                $"member {survivor.Self.Value}: {survivor.Damage[0]}. Pass --accept-damage to use its copy only up to the damage"
-            );
 
     private void CheckPartitions(SurvivingGroups groups)
     {

@@ -5,6 +5,7 @@ using Quorate.Runtime;
 using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Joining;
+using Quorate.Runtime.Membership;
 using Quorate.Runtime.Sessions;
 using Quorate.Transport.Sockets;
 using Quorate.Wire;
@@ -56,6 +57,7 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
             RecoveryStep.Survey => AddBackups(OnLoop(() => CheckDirectory(request) ?? Survey())),
             _ when request.ClusterName != Options.ClusterName => new(Error: $"it belongs to the cluster {Options.ClusterName}"),
             RecoveryStep.Suspend or RecoveryStep.SuspendServing => OnLoop(() => Suspend(request)),
+            RecoveryStep.RemoveMember => OnLoop(() => RemoveMember(request)),
             RecoveryStep.Forget => Forget(request),
             RecoveryStep.InspectBackup when request.File is { } file => backups.Inspect(file.Name),
             RecoveryStep.Resume => suspension.End(request.Run),
@@ -91,21 +93,35 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
     private static SurvivingCopy Describe(Member member)
     {
         var log = member.Store.Journal.Partition(0).Map;
-        var voters = member
-            .Groups!.Catalog.Groups.Where(static g => g.State == GroupState.Listed && LostQuorum.Validate(g) is null)
-            .SelectMany(static g => g.Partitions.Where(static p => p.State == GroupState.Listed))
-            .Select(static p => p.Present.Members.Where(static m => m.Voter).Select(static m => m.Id.Value).ToArray());
+        SurveyedPartition[] partitions =
+        [
+            .. from g in member.Groups!.Catalog.Groups
+            where g.State == GroupState.Listed && LostQuorum.Validate(g) is null
+            from p in g.Partitions
+            where p.State == GroupState.Listed
+            let voters = p.Present.Members.Where(static m => m.Voter).Select(static m => m.Id.Value)
+            select new SurveyedPartition(g.Name, p.Number, [.. voters]),
+        ];
         return new(
             log.LastTerm,
             log.Last,
             FindLastWriteMillis(member, log),
             member.Managed!.Namesakes.ServedMillis,
             CanVote: !member.HasOlderCopy,
-            [.. voters],
+            [.. partitions.Select(static p => p.Voters)],
             member.Sessions.Table.Epoch,
-            member.Managed.StartedMillis
+            member.Managed.StartedMillis,
+            partitions,
+            member.Store.DataDirectory,
+            [.. FindEndangeredGroups(member)]
         );
     }
+
+    private static IEnumerable<string> FindEndangeredGroups(Member member) =>
+        from g in member.Groups!.Catalog.Groups
+        where g is { State: GroupState.Listed, Storage: GroupRow.Memory }
+        where g.Partitions.Any(p => member.Health.Survey.Of(g, p).Needs(member.Options.Self))
+        select g.Name;
 
     /// <summary>After a restart without a quorum, the member has not applied its log. It serves no client, so it may wait for the disk.</summary>
     private static long FindLastWriteMillis(Member member, LogMap log)
@@ -144,6 +160,22 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
             ? new(Error: "its data has been replaced since this command began, possibly by another recovery. Run the command again")
             : null;
 
+    /// <summary>Every member receives the request until it has applied the removal, which the leader proposes.</summary>
+    private RecoveryReply RemoveMember(RecoveryRequest request)
+    {
+        if (instance.IsSuspended)
+            return Suspension.Busy;
+        if (runner.Member is not { Serving: true } member)
+            return new(Error: "it does not serve. Run the command again");
+        if (Array.Find(member.Sessions.Configuration.Members, m => m.Directory == request.Removed) is not { } lost)
+            return new();
+        if (member.PeerView.IsLinked(lost.Id))
+            return new(Error: $"member {lost.Id.Value} is not gone: it is connected to this member");
+        if (member.Membership.Validate(MembershipChange.Remove, lost.Id, "") is null)
+            member.Membership.Change(MembershipChange.Remove, lost.Id, "", static _ => { }); // the next request sees the outcome
+        return new(IsPending: true);
+    }
+
     private RecoveryReply Forget(RecoveryRequest request)
     {
         ClusterNotices.Delete(Options, request.Retired);
@@ -167,6 +199,8 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
             is RecoveryStep.Suspend
                 or RecoveryStep.SuspendServing
                 or RecoveryStep.Create
+                or RecoveryStep.RemoveMember
+                or RecoveryStep.RecoverPartitions
                 or RecoveryStep.Retire
                 or RecoveryStep.Forget;
         if (!isOrder || reply.IsPending)

@@ -29,6 +29,18 @@ internal sealed class SurvivorSet(IDisk disk, IEventLog log) : IDisposable
         return Read(options);
     }
 
+    /// <summary>Reads the directory of a suspended instance, or a copy of one.</summary>
+    /// <exception cref="StorageRefusal">It is unusable, or has damage that the operator has not accepted.</exception>
+    public Survivor ReadInstance(string data, int segmentBytes, bool acceptsDamage)
+    {
+        var survivor = LockAndRead(Survivor.Find(disk, data, StorageLevel.Disk) with { SegmentBytes = segmentBytes });
+        return survivor.Damage.Count == 0 || acceptsDamage
+            ? survivor
+            : throw new StorageRefusal(
+                $"member {survivor.Self.Value}: {survivor.Damage[0]}. Pass --accept-damage to use its copy only up to the damage"
+            );
+    }
+
     public void Dispose()
     {
         while (_open.TryPop(out var open))

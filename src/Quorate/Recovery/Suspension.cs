@@ -15,10 +15,10 @@ internal sealed class Suspension(MemberRunner runner)
     private const long TimeoutSeconds = 60;
 
     private readonly Lock _lock = new();
+    private readonly Dictionary<RecoveryStep, Task<RecoveryReply>> _work = [];
     private long? _run;
     private long _expiresAt;
     private bool _isSuspended;
-    private Task<RecoveryReply>? _creation;
 
     public static RecoveryReply Busy { get; } =
         new(Error: $"another run of this command has suspended it. If that run was interrupted, wait {TimeoutSeconds} s");
@@ -42,12 +42,12 @@ internal sealed class Suspension(MemberRunner runner)
         }
     }
 
-    /// <summary>Resumes the instance, but not before its member has stopped and a new cluster is complete.</summary>
+    /// <summary>Resumes the instance, but not before its member has stopped and all work in its directory is complete.</summary>
     public RecoveryReply End(long run)
     {
         lock (_lock)
         {
-            if (_run == run && _isSuspended && _creation is not { IsCompleted: false })
+            if (_run == run && _isSuspended && _work.Values.All(static work => work.IsCompleted))
                 Switch(null, "resuming this instance after `quorate recover`");
             return new(IsPending: _run == run || (_run is null && _isSuspended));
         }
@@ -81,8 +81,11 @@ internal sealed class Suspension(MemberRunner runner)
                     directory.Receive(file);
                     return new();
                 case { Step: RecoveryStep.Create, Order: { } order }:
-                    _creation ??= WorkerThreads.Shared.TryRun(new ClusterCreation(runner, directory, order).Run);
-                    return _creation is { IsCompleted: true } ? _creation.GetAwaiter().GetResult() : new(IsPending: true);
+                    return RunOnce(request.Step, new ClusterCreation(runner, directory, order).Run);
+                case { Step: RecoveryStep.InspectCopy }:
+                    return RunOnce(request.Step, new SuspendedCopy(runner).FindLongestLease);
+                case { Step: RecoveryStep.RecoverPartitions, Order: { Partitions: not null } order }:
+                    return RunOnce(request.Step, () => new SuspendedCopy(runner).RecoverPartitions(order));
                 case { Step: RecoveryStep.Retire } when ClusterSighting.Decode(request.Kept) is { } kept:
                     directory.Adopt(kept);
                     return new();
@@ -90,6 +93,14 @@ internal sealed class Suspension(MemberRunner runner)
                     return new(Error: $"release {QuorateVersion.Text} does not support this request");
             }
         }
+    }
+
+    /// <summary>Starts a long step on a worker thread, or returns its result.</summary>
+    private RecoveryReply RunOnce(RecoveryStep step, Func<RecoveryReply> run)
+    {
+        if (!_work.TryGetValue(step, out var work) && (work = WorkerThreads.Shared.TryRun(run)) is not null)
+            _work.Add(step, work);
+        return work is { IsCompleted: true } ? work.GetAwaiter().GetResult() : new(IsPending: true);
     }
 
     private bool TryRenew(long run)
@@ -101,7 +112,8 @@ internal sealed class Suspension(MemberRunner runner)
 
     private void Switch(long? run, string message)
     {
-        (_run, _creation) = (run, null);
+        _run = run;
+        _work.Clear();
         runner.EventLog.Log(LogEvent.Configuration, Severity.Warning, message);
         runner.Stop.Send(run is null ? LifecycleInput.Resume : LifecycleInput.Suspend);
     }

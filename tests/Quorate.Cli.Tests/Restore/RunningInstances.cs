@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Quorate.Shell;
 
 namespace Quorate.Cli.Tests.Restore;
@@ -19,6 +20,12 @@ public abstract class RunningInstances : IAsyncLifetime
         string former = Assert.Single(Directory.GetFiles(root, "identity.*"), Path.HasExtension);
         Assert.NotEmpty(Directory.GetFiles(Path.Join(root, Path.GetExtension(former)[1..]), "*.segment"));
     }
+
+    private protected static string[] LineOf(string output, string start) =>
+        Assert.Single(Regex.Matches(output, $@"(?m)^    {start}\b.*")).Value.Trim().Split(' ');
+
+    private protected static void CreateGroup(QuorateMember member, string name, params string[] flags) =>
+        TestedCommand.Run(["groups", "create", name, "--partitions", "1", .. flags, "--servers", member.ZooKeeper]).AssertSuccess();
 
     private protected ProcessResult Recover(params string[] flags) =>
         ChildProcess.Run(

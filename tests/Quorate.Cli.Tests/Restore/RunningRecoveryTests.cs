@@ -94,24 +94,6 @@ public sealed class RunningRecoveryTests : RunningInstances
         await AssertDataAsync(waiting[1], 0, floor, "later");
     }
 
-    [Fact, Trait("Tier", "Full")]
-    public async Task A_group_without_a_quorum_is_recovered_although_the_root_serves()
-    {
-        var voter = await StartReadyAsync(0);
-        var lost = await StartReadyAsync(1);
-        TestedCommand
-            .Run("groups", "create", "orders", "--partitions", "1", "--replicas", "2", "--servers", voter.ZooKeeper)
-            .AssertSuccess();
-        long token = await WriteAsync(voter, "orders");
-        await lost.StopAsync();
-
-        Assert.Contains($"add --gone {_peers[1]}", Recover("--use", "copies", "--yes").Error);
-        Recover("--use", "copies", "--gone", _peers[1], "--yes").AssertSuccess();
-
-        await _cluster.WaitUntilReadyAsync(voter);
-        await AssertDataAsync(voter, 1, token, "orders");
-    }
-
     [Fact]
     public async Task A_backup_that_is_newer_than_every_copy_stops_the_recovery()
     {

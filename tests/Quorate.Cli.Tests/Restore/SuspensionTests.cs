@@ -67,7 +67,10 @@ public sealed class SuspensionTests : RunningInstances
         await first.CallAsync(_peers[1], new(RecoveryStep.SuspendServing));
 
         Assert.Contains("another run", Recover().Error);
-        await AssertRefusedAsync("another run", new RecoverySteps(second, survey, default).CreateAsync(survey.Instances[0], s_empty, null));
+        await AssertRefusedAsync(
+            "another run",
+            new RecoverySteps(second, survey, default).RetireAsync(survey.Clusters[0], survey.Clusters[0])
+        );
         await AssertRefusedAsync("no longer suspended", second.CallAsync(_peers[1], new(RecoveryStep.Create, Order: s_empty)));
         await first.CallAsync(_peers[1], new(RecoveryStep.Renew));
         await AssertDataAsync(voter, 1, token);

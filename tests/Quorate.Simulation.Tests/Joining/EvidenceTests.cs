@@ -206,6 +206,19 @@ public class EvidenceTests
         Assert.Contains("Do not stop this instance", fleet.Members.Single().Member.Health.Quorum.Absence);
     }
 
+    [Fact]
+    public void An_empty_learner_without_links_does_not_suggest_a_recovery()
+    {
+        var fleet = new Fleet();
+        var members = fleet.AddReady(3);
+        fleet.OnAdmitted = admitted => fleet.Separate([admitted], members);
+
+        var learner = fleet.Add();
+
+        fleet.Until(() => learner.IsMember && learner.Member.Health.Quorum.Absence is not null, "the learner reports its missing links");
+        Assert.DoesNotContain("recover", learner.Member.Health.Quorum.Absence);
+    }
+
     private static (Fleet Fleet, SimInstance[] Members, SimInstance[] Standbys) WithStandbys(int count, bool isDisposable = false)
     {
         var fleet = new Fleet(isDisposable: isDisposable);

@@ -21,20 +21,22 @@ internal sealed class RecoveredPartitions : IDisposable
     /// <param name="survivor">The member. The caller holds its directory.</param>
     /// <param name="partitions">Partitions that <see cref="LostQuorum"/> allows.</param>
     /// <param name="above">Every new token of these partitions is greater than this.</param>
+    /// <param name="maxLeaseMillis">The minimum time for which these partitions refuse clients.</param>
     public RecoveredPartitions(
         Survivor survivor,
         IEnumerable<SurvivingPartition> partitions,
         long above,
         IDisk disk,
         IRandomSource source,
-        IEventLog eventLog
+        IEventLog eventLog,
+        int maxLeaseMillis = 0
     )
     {
         _store = MemberStore.OpenHeld(disk, survivor.Storage, source, eventLog);
         foreach (var (group, row, copy) in partitions)
         {
             var configuration = NewCluster.WithOnlyVoter(copy!.Latest, survivor.Self, copy.Owner.Directory);
-            ulong term = copy.Recover(configuration, RecoveryEpochs.OfPartition(group, row, above), randomOffset: 0);
+            ulong term = copy.Recover(configuration, RecoveryEpochs.OfPartition(group, row, above), randomOffset: 0, maxLeaseMillis);
             long index = copy.Sessions.AppliedIndex + IndexJump;
             copy.Sessions.EndInstall(new SnapshotIdentity(index, copy.Sessions.AppliedTerm, 0), new ConfigurationAt(index, configuration));
             _promises.Add((row.Number, _snapshots.Add(copy, _store, term)));

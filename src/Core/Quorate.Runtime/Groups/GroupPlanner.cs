@@ -236,7 +236,11 @@ internal sealed class GroupPlanner(
         if (waits.Length == 0)
             waits = primaries.TroubleOf(now, group);
         if (waits.Length == 0)
-            waits = StalledPartitions.OfLostQuorums(group, group.Partitions.Select(p => member.Health.Survey.Of(group, p)));
+            waits = StalledPartitions.OfLostQuorums(
+                group,
+                group.Partitions.Select(p => member.Health.Survey.Of(group, p)),
+                member.Options.Instance?.Settings
+            );
         if (waits.Length == 0)
             waits = StalledPartitions.Of(group, id => !_peers.HasAnnounced(id), IsClosed);
         return string.Join("; ", new[] { waits, planner.TroubleOf(group), ClosedOf(group) }.Where(static reason => reason.Length > 0));
@@ -414,7 +418,7 @@ internal sealed class GroupPlanner(
         bool isDue = p.State == GroupState.Offered ? IsStuck(now, which, group, [p]) : HasWaitedAfterLoss(now, group, p);
         if (!isDue)
             return false;
-        int stay = member.Sessions.Configuration.Members.Count(m => !group.Drained.Contains(m.Id.Value)); // members may have been removed
+        int stay = member.Sessions.Configuration.Members.Count(m => MayHold(group, m)); // members may have been removed
         int replicas = Math.Clamp(stay, 1, p.Wanted.Members.Length);
         var wanted = group with { Name = "", PartitionCount = 1, Replicas = replicas, Partitions = [] };
         var others = catalog.Groups.Select(g => g == group ? g with { Partitions = [.. g.Partitions.Where(other => other != p)] } : g);
@@ -443,6 +447,11 @@ internal sealed class GroupPlanner(
         );
         return true;
     }
+
+    /// <summary>With an autopilot, no instance may ever take an id that a recovery has left vacant, or bring a missing label.</summary>
+    private bool MayHold(GroupRow group, ConfiguredMember m) =>
+        !group.Drained.Contains(m.Id.Value)
+        && (!_isAutomated || (m.Directory != 0 && (!_peers.HasAnnounced(m.Id) || new Sites(_peers.LabelsOf).Suits(group, m.Id))));
 
     private long HoldAfterDeletion
     {

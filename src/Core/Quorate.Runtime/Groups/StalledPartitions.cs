@@ -40,8 +40,9 @@ internal static class StalledPartitions
     }
 
     /// <summary>Describes the partitions on disk that cannot elect a leader again, because too many voters lost their data.</summary>
+    /// <param name="joining">The settings of an instance that joins by itself, whose disk may end with its process.</param>
     /// <returns>The description, or an empty string if there are none.</returns>
-    public static string OfLostQuorums(GroupRow group, IEnumerable<PartitionHealth> partitions)
+    public static string OfLostQuorums(GroupRow group, IEnumerable<PartitionHealth> partitions, Joining.JoinSettings? joining)
     {
         // Partitions in memory start again by themselves, and primary-backup has its own message.
         if (group.IsVolatile || group.Protocol == GroupRow.PrimaryBackup)
@@ -55,9 +56,11 @@ internal static class StalledPartitions
             .Distinct()
             .OrderBy(static id => id.Value);
         bool hasNoCopy = lost.All(static p => p.Replicas.All(static r => r.Condition == ReplicaCondition.WithoutVote));
-        string remedy = hasNoCopy
-            ? "No replica is left. Start the member with its former data directory. If that is lost, restore a backup, or run "
-                + $"`quorate groups delete {group.Name} --force`"
+        string remedy =
+            hasNoCopy
+                ? "No replica is left. Start the member with its former data directory. If that is lost, restore a backup, or run "
+                    + $"`quorate groups delete {group.Name} --force`"
+            : joining is not null ? $"Do not stop an instance that may have a copy, and run `{joining.RecoveryCommand}`"
             : $"If a member still has a copy, stop it and run `quorate recover --data DIR --group {group.Name}` there";
         return $"{ListFormat.Partitions([.. lost.Select(static p => p.Number)])} cannot elect a leader, because the data of "
             + $"{ListFormat.Members(emptied)} is lost: do not empty another data directory. {remedy}";

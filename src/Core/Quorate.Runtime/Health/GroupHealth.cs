@@ -71,7 +71,7 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
         return new GroupHealth(row, mayFail, needed, row.Trouble) { Partitions = partitions }
             .With(GroupProblems.Emptied, loss)
             .With(GroupProblems.NoLeader, leaderless.Length == 0 ? "" : $"{ListFormat.Partitions(leaderless, "has", "have")} no leader")
-            .With(GroupProblems.LostQuorum, StalledPartitions.OfLostQuorums(row, partitions))
+            .With(GroupProblems.LostQuorum, StalledPartitions.OfLostQuorums(row, partitions, member.Options.Instance?.Settings))
             .With(hasClosed ? GroupProblems.ClosedReplica : GroupProblems.None, Joined(MissingVoters(partitions)))
             .With(GroupProblems.FewCopies, Joined(MissingCopies(row, partitions, member.Sessions.Configuration)));
     }

@@ -21,8 +21,7 @@ internal sealed class HealthMonitor(Member member, ClusterSurvey survey)
     public Readiness Readiness { get; } = new(member.Sessions, member.PeerView, member.Links, survey, member.Notes);
 
     public OwnLag Lag { get; } = new(member.RootPartition, member.Facts);
-    public QuorumMonitor Quorum { get; } =
-        new(member.Sessions, member.PeerView, member.Store, member.Options.Instance?.Settings, member.Notes);
+    public QuorumMonitor Quorum { get; } = new(member.Sessions, member.PeerView, member.Store, member.Options.Instance, member.Notes);
     public EmptiedPartitions Emptied { get; } = new(member.Notes);
 
     /// <summary>Gets what this member last reported.</summary>

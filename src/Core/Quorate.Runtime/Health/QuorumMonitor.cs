@@ -11,7 +11,7 @@ namespace Quorate.Runtime.Health;
 /// Logs and describes what to do when no leader can be elected, because voters returned without their data (storage.md §5) or remain
 /// unreachable. The advice matters, because the operator may be about to delete the last copy.
 /// </summary>
-internal sealed class QuorumMonitor(SessionHost root, PeerView peers, MemberStore store, JoinSettings? joining, IEventLog eventLog)
+internal sealed class QuorumMonitor(SessionHost root, PeerView peers, MemberStore store, Instance? joining, IEventLog eventLog)
 {
     /// <summary>
     /// How long there must be no leader before the quorum is reported lost. The known configuration may be outdated, and a leader would
@@ -46,10 +46,19 @@ internal sealed class QuorumMonitor(SessionHost root, PeerView peers, MemberStor
 
     /// <summary>Gets what to do if too many voters have been unreachable for a long time, or <see langword="null"/>.</summary>
     public string? Absence =>
-        _away.HasLasted && !IsInMemory && !IsByzantine
-            ? "start the missing members. If they are permanently lost, so is the quorum: only then "
-                + (InstanceAdvice ?? "run `quorate recover --data DIR` at the stopped member that has the newest data")
-            : null;
+        !_away.HasLasted || IsInMemory || IsByzantine ? null
+        : MayBeCutOff
+            ? "this member has no links to a quorum, but the cluster may have one. Check the other members' status, the network and the load"
+        : "start the missing members. If they are permanently lost, so is the quorum: only then "
+            + (InstanceAdvice ?? "run `quorate recover --data DIR` at the stopped member that has the newest data");
+
+    /// <summary>Gets a value indicating whether an instance has just been admitted, or has the card of a peer that serves.</summary>
+    private bool MayBeCutOff =>
+        joining is not null
+        && (
+            store.Journal.Partition(0).Map.Last == 0
+            || joining.View.Answers.Any(card => card.Member is { IsServing: true } peer && peer.Cluster == store.Identity.ClusterId)
+        );
 
     private ClusterConfiguration Configuration
     {
@@ -74,7 +83,7 @@ internal sealed class QuorumMonitor(SessionHost root, PeerView peers, MemberStor
     /// <summary>Gets how to recover instances that join by themselves, or <see langword="null"/> for other members.</summary>
     private string? InstanceAdvice =>
         joining is not null
-            ? $"run `{joining.RecoveryCommand}`. Do not stop this instance, which may have the last copy of the data"
+            ? $"run `{joining.Settings.RecoveryCommand}`. Do not stop this instance, which may have the last copy of the data"
             : null;
 
     private string NextStep

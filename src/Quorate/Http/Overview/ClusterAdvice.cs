@@ -105,6 +105,13 @@ internal static class ClusterAdvice
             ]
         );
 
+    public static AdviceStep RecoverInstances(MemberStatus s, string condition) =>
+        new(
+            $"{condition}: keep the remaining instances running, and list what has survived. A recovery can lose acknowledged writes.",
+            $"quorate recover --join {s.Members.FirstOrDefault(m => m.Id == s.Id)?.Address ?? s.Peer} --cluster-name NAME",
+            IsLastResort: true
+        );
+
     private static AdviceStep LastResort(MemberStatus s) =>
         s switch
         {
@@ -116,12 +123,10 @@ internal static class ClusterAdvice
                     + "The cluster then starts empty.",
                 IsLastResort: true
             ),
-            { AutopilotPaused: not null } => new(
-                "Only if the data of most members is permanently lost: keep the remaining instances running, and list what has survived. "
-                    + "A recovery can lose acknowledged writes.",
-                $"quorate recover --join {s.Members.FirstOrDefault(m => m.Id == s.Id)?.Address ?? s.Peer} --cluster-name NAME",
-                IsLastResort: true
+            { AutopilotPaused: not null, Applied: 0 } when !s.Members.Any(m => m.Id == s.Id && m.Voter) => new(
+                "This learner has not caught up, so it cannot tell whether the cluster has a quorum. Read the status of another member."
             ),
+            { AutopilotPaused: not null } => RecoverInstances(s, "Only if the data of most members is permanently lost"),
             _ => new(
                 "Only if the data of most members is permanently lost: copy the remaining data directories, stop the member with the "
                     + "highest log index, and create a new cluster from its data. This can lose acknowledged writes. Never start the lost members "

@@ -24,7 +24,9 @@ internal static class GroupAdvice
             yield return new("Write the data of the emptied partitions again. Restart only one member at a time.");
         if (Any(GroupProblems.FewCopies))
             yield return new("If replicas stay missing, add members or change their number.", "quorate groups set NAME --replicas N");
-        if (Any(GroupProblems.LostQuorum))
+        if (Any(GroupProblems.LostQuorum) && s.AutopilotPaused is not null)
+            yield return ClusterAdvice.RecoverInstances(s, "Only if the missing replicas are permanently lost");
+        else if (Any(GroupProblems.LostQuorum))
         {
             yield return new(
                 "Do not empty another data directory. Stop the member that has the last copy, and recover the group on its "
