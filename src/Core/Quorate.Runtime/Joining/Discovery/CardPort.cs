@@ -127,7 +127,8 @@ internal sealed class CardPort(INetwork network, ICardHandler handler) : INetwor
         return bytes.Length;
     }
 
-    private void Introduce(Connection connection, string dialed) => SendCard(connection, handler.CreateCard(dialed) with { Dialed = dialed });
+    private void Introduce(Connection connection, string dialed) =>
+        SendCard(connection, handler.CreateCard(dialed) with { Dialed = dialed });
 
     private static void SendCard(Connection connection, InstanceCard card)
     {

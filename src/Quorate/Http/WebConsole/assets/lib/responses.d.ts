@@ -551,6 +551,14 @@ export interface Revocation {
   releaseSeconds: number;
 }
 
+export interface RollbackStatus {
+  isPossible: boolean;
+  release: string | null;
+  until: string | null;
+  isHeld: boolean;
+  summary: string;
+}
+
 export interface ServiceEndpoint {
   name: string;
   url: string;
@@ -690,6 +698,7 @@ export interface Status {
   origin: string | null;
   autopilotPaused: boolean | null;
   voterTarget: number | null;
+  rollback: RollbackStatus | null;
   serving: boolean;
   term: number;
   leader: number;
