@@ -123,7 +123,7 @@ internal sealed partial class Mesh
         if (peer.NotifiedUp || peer.Exclusion is not null)
             return;
         if (peer.In != null || _now >= peer.NotifyAgainAt)
-            NotifyUp(peer);
+            peer.NotifyUp(_handler);
         else
             WakeAt(peer.NotifyAgainAt);
     }

@@ -98,7 +98,7 @@ internal sealed partial class Mesh
         LinkChanges++;
         _outages.OnReconnected(peer, _now);
         _nextWake = Peer.Soon;
-        NotifyUp(peer);
+        peer.NotifyUp(_handler);
     }
 
     internal void RefusedByPeer(OutgoingLink link, ReadOnlySpan<byte> body)
@@ -349,7 +349,7 @@ internal sealed partial class Mesh
         if (!wasEstablished)
             return;
         LinkChanges++;
-        NotifyDown(peer);
+        peer.NotifyDown(_handler);
         peer.Sending.Fail(null);
     }
 
@@ -399,27 +399,9 @@ internal sealed partial class Mesh
         if (peer.OldUntil != 0)
             peer.PingDue = true; // the pong may be lost with it
         peer.Receiving.BreakOff(link.Sender, _handler);
-        NotifyDown(peer);
+        peer.NotifyDown(_handler);
         peer.Sending.Fail(peer.IsEstablished ? peer.Out : null);
         peer.NotifyAgainAt = _now + LinkLimits.HalfLinkMicros;
         _nextWake = Peer.Soon;
-    }
-
-    private void NotifyUp(Peer peer)
-    {
-        if (peer.NotifiedUp || peer.Exclusion is not null)
-            return;
-        peer.NotifiedUp = true;
-        peer.NotifyAgainAt = Instant.Never;
-        var link = peer.Out!;
-        _handler.OnLinkUp(peer.Id, link.Directory, link.Run, link.Number);
-    }
-
-    private void NotifyDown(Peer peer)
-    {
-        if (!peer.NotifiedUp)
-            return;
-        peer.NotifiedUp = false;
-        _handler.OnLinkDown(peer.Id);
     }
 }

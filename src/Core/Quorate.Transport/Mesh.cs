@@ -150,14 +150,9 @@ internal sealed partial class Mesh
     /// </summary>
     public bool Exclude(ReplicaId id, string reason)
     {
-        if (_byId[id.Value] is not { Exclusion: null, In: { } link } peer)
-            return false;
-        peer.Exclusion = (link.RemoteHandshake.Directory, link.RemoteHandshake.Run, reason);
-        LinkChanges++;
-        peer.Receiving.BreakOff(link.Sender, _handler);
-        NotifyDown(peer);
-        peer.Sending.Fail(peer.IsEstablished ? peer.Out : null);
-        return true;
+        bool isNew = _byId[id.Value]?.TryExclude(reason, _handler) == true;
+        LinkChanges += isNew ? 1 : 0;
+        return isNew;
     }
 
     /// <summary>Gets why a connected peer is excluded, or <see langword="null"/>.</summary>

@@ -101,6 +101,35 @@ internal sealed class Peer(ReplicaId id)
         return $"{Name} ({(DownKind == CloseKind.NoHost ? address[..address.LastIndexOf(':')] : DownAddress)}: {DownReason})";
     }
 
+    public void NotifyUp(IMeshHandler handler)
+    {
+        if (NotifiedUp || Exclusion is not null)
+            return;
+        NotifiedUp = true;
+        NotifyAgainAt = Instant.Never;
+        handler.OnLinkUp(Id, Out!.Directory, Out.Run, Out.Number);
+    }
+
+    public void NotifyDown(IMeshHandler handler)
+    {
+        if (!NotifiedUp)
+            return;
+        NotifiedUp = false;
+        handler.OnLinkDown(Id);
+    }
+
+    /// <inheritdoc cref="Mesh.Exclude"/>
+    public bool TryExclude(string reason, IMeshHandler handler)
+    {
+        if (Exclusion is not null || In is null)
+            return false;
+        Exclusion = (In.RemoteHandshake.Directory, In.RemoteHandshake.Run, reason);
+        Receiving.BreakOff(In.Sender, handler);
+        NotifyDown(handler);
+        Sending.Fail(IsEstablished ? Out : null);
+        return true;
+    }
+
     /// <summary>Ends the exclusion if a handshake comes from another process.</summary>
     public void OnHandshake(in HandshakeMessage theirs)
     {

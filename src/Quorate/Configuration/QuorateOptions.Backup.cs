@@ -1,5 +1,3 @@
-using Quorate.Runtime;
-
 namespace Quorate;
 
 public sealed partial class QuorateOptions
@@ -21,15 +19,4 @@ public sealed partial class QuorateOptions
     /// QUORATE_ROLLBACKWINDOW, and otherwise 24 hours.
     /// </remarks>
     public TimeSpan? RollbackWindow { get; set; }
-
-    private string? CheckBackups()
-    {
-        if (BackupIntervalMs < 1_000)
-            return InvalidValue("backupIntervalMs", BackupIntervalMs, "at least 1000 milliseconds, such as 6h");
-        if (BackupRetention < 1)
-            return InvalidValue("backupRetention", BackupRetention, "1 or more");
-        return BackupDirectory.Length > 0 && (IsRingAlone || !GroupProtocol.Names.Contains(Protocol))
-            ? InvalidValue("backupDirectory", BackupDirectory, "empty, because only members with a client port support backups")
-            : null;
-    }
 }

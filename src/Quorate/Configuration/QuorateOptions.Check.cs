@@ -34,7 +34,7 @@ public sealed partial class QuorateOptions
         ?? CheckClients()
         ?? CheckSizes()
         ?? CheckLog()
-        ?? CheckBackups()
+        ?? BackupSettings.Check(this)
         ?? PortSettings.Check(this)
         ?? SecretSettings.Check(this)
         ?? RollbackSetting.Check(this)
@@ -221,6 +221,6 @@ public sealed partial class QuorateOptions
     private static string InvalidAddress(string key, string value, string allowed, string reason) =>
         $"{key}: '{value}' is not {allowed}: {reason}";
 
-    private static string InvalidValue(string key, object value, string allowed) =>
+    internal static string InvalidValue(string key, object value, string allowed) =>
         string.Create(CultureInfo.InvariantCulture, $"{key}: '{value}' is not allowed; it must be {allowed}");
 }
