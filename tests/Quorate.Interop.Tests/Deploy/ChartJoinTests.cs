@@ -10,6 +10,7 @@ public sealed class ChartJoinTests
     private const string Departing = "departing: this member";
 
     [NeedsTheory(Needs.Helm)]
+    [InlineData($"{WithSecret},settings.rollbackWindow=hold", "name: QUORATE_ROLLBACKWINDOW, value: \"hold\"")]
     [InlineData("", "set secret.secretName or tls.secretName")]
     [InlineData($"{WithSecret},secret=null", "QUORATE_CLUSTERSECRET")]
     [InlineData($"{WithSecret},secret.secretName=s", "set secret.openPorts=client")]

@@ -129,6 +129,9 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 - { name: QUORATE_MEMBERS, value: {{ include "quorate.members" . | quote }} }
 {{- end }}
 - { name: QUORATE_PEER, value: "[::]:7101" }
+{{- if hasKey (.Values.settings | default dict) "rollbackWindow" }}
+- { name: QUORATE_ROLLBACKWINDOW, value: {{ include "quorate.text" .Values.settings.rollbackWindow | quote }} }
+{{- end }}
 {{- include "quorate.secretEnv" . }}
 {{- if .Values.tls.secretName }}
 - { name: QUORATE_ZOOKEEPER, value: "127.0.0.1:2181" }

@@ -91,7 +91,7 @@ spec:
           {{- else }}
           args:
             - serve
-            {{- range $name, $value := .Values.settings }}
+            {{- range $name, $value := omit (.Values.settings | default dict) "rollbackWindow" }}
             - --set
             - {{ printf "%s=%s" $name (include "quorate.text" $value) | quote }}
             {{- end }}
