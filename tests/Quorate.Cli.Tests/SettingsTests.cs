@@ -457,7 +457,8 @@ public class SettingsTests
         {
             var options = new QuorateOptions();
             string before = setting.Get(options),
-                after = before is "true" ? "false"
+                after = setting.Name is "rollbackWindow" ? "3.00:00:00"
+                : before is "true" ? "false"
                 : before is "false" ? "true"
                 : before is "wait" ? "empty"
                 : int.TryParse(before, out int number) ? (number + 4096).ToString(CultureInfo.InvariantCulture)

@@ -31,7 +31,7 @@ public sealed class DamagedDirectoryTests(ITestOutputHelper output)
     [Theory, NewestRelease]
     public async Task An_earlier_release_serves_a_restore_of_this_one(string release)
     {
-        using var writers = new DirectoryWriters(TestedCommand.Path);
+        using var writers = new DirectoryWriters(TestedCommand.Path, server: EarlierRelease.Named(release).Command);
         var written = await writers.WriteAsync("restore");
         await using var old = ProcessCluster.Create(
             1,

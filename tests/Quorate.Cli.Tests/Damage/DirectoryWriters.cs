@@ -11,7 +11,8 @@ namespace Quorate.Cli.Tests.Damage;
 
 /// <summary>Runs each command that writes a data directory.</summary>
 /// <param name="program">The <c>quorate</c> command, which may be that of an earlier release.</param>
-internal sealed class DirectoryWriters(string program) : IDisposable
+/// <param name="server">The command of the cluster whose data they take, if it is another one.</param>
+internal sealed class DirectoryWriters(string program, string? server = null) : IDisposable
 {
     private static readonly string s_segments = $"segmentBytes={WrittenCluster.SegmentBytes}";
 
@@ -66,7 +67,7 @@ internal sealed class DirectoryWriters(string program) : IDisposable
             count,
             new()
             {
-                Program = program,
+                Program = server ?? program,
                 ElectionTimeoutMs = session / 8,
                 Settings = settings,
             }

@@ -108,7 +108,7 @@ public class FormingTests
         }.Write(w);
 
         Assert.Equal(isValid, Runtime.Joining.InstanceCard.Decode(w.Written) is not null);
-        Assert.Null(Runtime.Joining.InstanceCard.Decode(w.Written[..^1]));
+        Assert.Null(Runtime.Joining.InstanceCard.Decode(w.Written[..^2])); // release 0.4.0 omits the last byte
     }
 
     [Fact]
