@@ -174,8 +174,7 @@ internal sealed class IdentityFile : IDisposable
         {
             if (identity.Newer() is not { } newer)
                 throw new StorageRefusal(
-                    $"{path}: both copies of the identity are damaged; restore "
-                        + $"the file, or empty {options.DataDirectory} and let this member rejoin"
+                    $"{path}: both copies of the identity are damaged. {StorageRefusal.RestoreOrMoveAway}"
                 );
             if ((identity.Parse(newer) ?? identity.RefusalOf(options)) is { } bad)
                 throw new StorageRefusal($"{path}: {bad}");

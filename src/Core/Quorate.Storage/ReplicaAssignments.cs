@@ -137,10 +137,7 @@ internal sealed class ReplicaAssignments
     }
 
     internal static StorageRefusal Refusal(string path, string state) =>
-        new(
-            $"{path}, the list of this member's partitions, is {state}. Restore the file, or start with "
-                + "an empty data directory; the data is then restored from the other members"
-        );
+        new($"{path}, the list of this member's partitions, is {state}. {StorageRefusal.RestoreOrMoveAway}");
 
     private bool Decode(ReadOnlySpan<byte> bytes)
     {

@@ -105,6 +105,9 @@ internal sealed record StorageOptions
 
     /// <summary>Gets whether this is the first start after a restore. A lost companion store is then refused, because no peer has its data.</summary>
     public bool IsRestored { get; init; }
+
+    /// <summary>Gets whether a journal that lacks its last batches is only a warning, because a recovery gives up later writes anyway.</summary>
+    public bool AcceptsOlderJournal { get; init; }
 }
 
 /// <summary>
@@ -112,7 +115,13 @@ internal sealed record StorageOptions
 /// exits with code 2.
 /// </summary>
 #pragma warning disable CA1710 // an expected outcome of starting, reported to the operator
-internal sealed class StorageRefusal(string message) : Exception(message);
+internal sealed class StorageRefusal(string message) : Exception(message)
+{
+    /// <summary>The remedy for a file without which the store cannot tell whether other members have its data.</summary>
+    public const string RestoreOrMoveAway =
+        "Restore that file. Otherwise, move the data directory away and keep it, because it may be the only copy. The member then copies "
+        + "the data from the other members, if they have a quorum. If they have none, restore a backup";
+}
 #pragma warning restore CA1710
 
 /// <summary>Describes durable data that can no longer be read intact (storage.md §2.1).</summary>

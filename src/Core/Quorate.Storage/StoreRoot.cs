@@ -31,7 +31,7 @@ internal static class StoreRoot
             disk.List(StorePaths.Join(root, name)).Length > 0 && !(allowsFormer && disk.Exists(StorePaths.FormerIdentity(root, name)));
         if (!disk.Exists(StorePaths.Identity(root)) && disk.ListDirectories(root).Any(IsOrphaned))
             throw new StorageRefusal(
-                $"{root} holds a journal but no identity; restore {StorePaths.Identity(root)}, or empty {options.DataDirectory}"
+                $"{root} holds a journal but no identity: {StorePaths.Identity(root)} is missing. {StorageRefusal.RestoreOrMoveAway}"
             );
     }
 }

@@ -38,6 +38,12 @@ internal sealed class StalledGroups(InstanceSurvey survey, ClusterSighting clust
             "Writes that only the lost replicas had are lost. These partitions end their sessions, and refuse clients until old locks have timed out.",
             RecoverText.LogPositions,
             .. lost.Select(static m => $"Member {m.Id.Value} is removed from the cluster, so no group can use its data again."),
+            .. _copies
+                .SelectMany(static i => i.Reply.Copy!.StalledVolatileGroups ?? [])
+                .Distinct()
+                .Select(static name =>
+                    $"Group {name} is not on disk, and has no quorum either. It may RESTART EMPTY, although its silent members could bring it back."
+                ),
             .. holders.Select(holder => DescribeRestart(holder.Member)),
             .. _stalled[group]
                 .Where(p => SurvivorsOf(p).Length > 1)

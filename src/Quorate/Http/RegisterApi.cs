@@ -29,6 +29,7 @@ internal sealed class RegisterApi(RegisterGroup group)
             RejectingRoute("/api/members/promote", NoPromotionMessage),
             RejectingRoute("/api/members/voters", NoPromotionMessage),
             RejectingRoute("/api/members/accept-loss", NothingToAccept),
+            RejectingRoute("/api/upgrade/finish", "a caspaxos group has no rollback window, because its format has not changed"),
             RejectingRoute("/api/transfer", "a caspaxos group has no leader"),
         ];
 

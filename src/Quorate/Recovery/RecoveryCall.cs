@@ -113,9 +113,16 @@ internal sealed class RecoveryCall(MemberRunner runner, Instance instance, Suspe
             member.Managed.StartedMillis,
             partitions,
             member.Store.DataDirectory,
-            [.. FindEndangeredGroups(member)]
+            [.. FindEndangeredGroups(member)],
+            [.. FindStalledVolatileGroups(member)]
         );
     }
+
+    private static IEnumerable<string> FindStalledVolatileGroups(Member member) =>
+        from g in member.Groups!.Catalog.Groups
+        where g is { State: GroupState.Listed, IsVolatile: true }
+        where g.Partitions.Any(p => !member.Health.Survey.Of(g, p).CanElect)
+        select g.Name;
 
     private static IEnumerable<string> FindEndangeredGroups(Member member) =>
         from g in member.Groups!.Catalog.Groups

@@ -112,6 +112,7 @@ internal sealed record RecoveryRequest(
 /// <param name="Partitions">The partitions on disk that need a majority. It is null from release 0.4.0, which lacks the later steps too.</param>
 /// <param name="Data">The path of the data directory. It is null from release 0.4.0.</param>
 /// <param name="EndangeredGroups">The memory groups that would lose data if this member were suspended now.</param>
+/// <param name="StalledVolatileGroups">The memory and mapped groups with a partition that has no quorum.</param>
 internal sealed record SurvivingCopy(
     ulong Term,
     long Position,
@@ -123,7 +124,8 @@ internal sealed record SurvivingCopy(
     long StartedMillis,
     SurveyedPartition[]? Partitions = null,
     string? Data = null,
-    string[]? EndangeredGroups = null
+    string[]? EndangeredGroups = null,
+    string[]? StalledVolatileGroups = null
 );
 
 /// <summary>A partition of a group, and the ids of its voters.</summary>

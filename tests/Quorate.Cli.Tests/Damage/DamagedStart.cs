@@ -38,7 +38,13 @@ internal sealed class DamagedStart(WrittenCluster written, FileDamage? damage) :
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    private bool Names(string message) => damage?.IsNamedIn(message, Data) == true;
+    /// <summary>A message that advises an empty directory must say what that costs, or how to fill it again.</summary>
+    private bool Names(string message) =>
+        damage?.IsNamedIn(message, Data) == true
+        && (
+            !message.Contains("empty ", StringComparison.OrdinalIgnoreCase)
+            || Array.Exists(["lose all data", "only copy", "` again"], (string cost) => message.Contains(cost))
+        );
 
     private string EndOfLog() => string.Join(" | ", _cluster.Log.Messages().TakeLast(3));
 

@@ -18,6 +18,7 @@ public sealed class GroupRemedyTests : RunningInstances
         CreateGroup(voter, "orders", "--replicas", "2", "--label", "pair=yes");
         CreateGroup(voter, "single", "--replicas", "1", "--label", "side=c");
         CreateGroup(voter, "wide", "--replicas", "3");
+        CreateGroup(voter, "scratch", "--replicas", "2", "--label", "pair=yes", "--storage", "mapped");
         long[] tokens = [await WriteAsync(voter, "cache"), await WriteAsync(voter, "orders"), await WriteAsync(voter, "wide")];
         await using var client = await _cluster.ConnectAsync(voter);
         await using var held = await client.GetLock("held").AcquireAsync();
@@ -26,7 +27,7 @@ public sealed class GroupRemedyTests : RunningInstances
 
         Assert.Contains("is not replaced", Recover("--use", "copies", "--gone", _peers[2], "--begin-empty", "--yes").Error);
         string listing = Recover().AssertSuccess();
-        Recover([.. LineOf(listing, "--group orders"), "--yes"]).AssertSuccess();
+        Assert.Contains("Group scratch is not on disk", Recover([.. LineOf(listing, "--group orders"), "--yes"]).AssertSuccess());
         TestedCommand.Run([.. LineOf(listing, "quorate groups delete single")[1..], "--yes"]).AssertSuccess();
 
         await _cluster.WaitUntilAsync(async () =>

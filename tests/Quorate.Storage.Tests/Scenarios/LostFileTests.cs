@@ -21,6 +21,8 @@ public class LostFileTests
             Truncate(member, head.Path, head.Used - 4 * Limits.BlockBytes);
 
         Assert.Contains(member.Folder, Assert.Throws<StorageRefusal>(member.Open).Message);
+        member.Options = member.Options with { AcceptsOlderJournal = true };
+        Assert.InRange(member.Open().Journal.Partition(0).Map.Last, 1, long.MaxValue);
     }
 
     [Theory, InlineData(0), InlineData(2 * Limits.BlockBytes), InlineData(5 * Limits.BlockBytes + 1)]

@@ -134,6 +134,7 @@ internal sealed class Survivor : IDisposable
             Self = identity.Self,
             Level = identity.Level,
             ExpectsSnapshot = OfflineSnapshots.WasWritten,
+            AcceptsOlderJournal = true,
             EntriesAreVotes = GroupProtocol.Find(list.Protocol, new AgreementOptions())!.EntriesAreVotes,
         };
     }

@@ -116,10 +116,11 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         if (Highest >= lastBatch)
             return;
         var (file, offset) = LocationOf(Highest + 1);
-        string problem =
-            Format($"the journal ends at batch {Highest} instead of {lastBatch}, so a segment is missing, truncated or older ")
-            + "(to give up the later writes, delete the files history and history.recent beside it, and run `quorate recover`)";
-        _unknown.Add(new StorageDamage(file, offset, -1, 0, 0, problem));
+        string problem = Format($"the journal ends at batch {Highest} instead of {lastBatch}, so a segment is missing, truncated or older");
+        if (options.AcceptsOlderJournal)
+            _warnings.Add($"{file}: {problem}, as in a copy of a running member. The later writes are not recovered");
+        else
+            _unknown.Add(new StorageDamage(file, offset, -1, 0, 0, problem + " (`quorate recover` continues without the later writes)"));
     }
 
     /// <summary>Discards the highest batch with a valid header if it is torn. No other batch can be torn (§2.1).</summary>
