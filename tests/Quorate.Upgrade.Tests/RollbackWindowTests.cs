@@ -78,7 +78,11 @@ public sealed class RollbackWindowTests(ITestOutputHelper output) : IDisposable
 
     private Task StartAsync(string program, string? length, params string[] arguments)
     {
-        _member.Start(program, ["--set", ClusterOptions.SmallSegments, .. arguments], length is null ? [] : [("QUORATE_ROLLBACKWINDOW", length)]);
+        _member.Start(
+            program,
+            ["--set", ClusterOptions.SmallSegments, .. arguments],
+            length is null ? [] : [("QUORATE_ROLLBACKWINDOW", length)]
+        );
         return _member.WaitForHealthAsync("ready");
     }
 

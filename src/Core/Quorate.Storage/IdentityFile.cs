@@ -173,9 +173,7 @@ internal sealed class IdentityFile : IDisposable
         try
         {
             if (identity.Newer() is not { } newer)
-                throw new StorageRefusal(
-                    $"{path}: both copies of the identity are damaged. {StorageRefusal.RestoreOrMoveAway}"
-                );
+                throw new StorageRefusal($"{path}: both copies of the identity are damaged. {StorageRefusal.RestoreOrMoveAway}");
             if ((identity.Parse(newer) ?? identity.RefusalOf(options)) is { } bad)
                 throw new StorageRefusal($"{path}: {bad}");
             // The newer slot may exist only in the page cache, after a kill before its sync. Make it durable before overwriting the other.

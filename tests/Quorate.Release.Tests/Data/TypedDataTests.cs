@@ -38,12 +38,12 @@ public class TypedDataTests
         await AssertEqualStatesAsync(cluster, RulesLevel.Initial);
 
         Assert.Equal(recorded.Lines, await StoredProgram.RunAsync(release, "show", cluster, recorded.Groups));
-        await AssertEqualStatesAsync(cluster, RulesLevel.Latest);
+        await AssertEqualStatesAsync(cluster, Releases.Of040);
 
         // Each member replays its log, which has entries under both rules.
         await Task.WhenAll(cluster.Members.Select(static member => member.StopAsync()));
         await cluster.WaitUntilReadyAsync([.. members.Select(cluster.Start)]);
-        await AssertEqualStatesAsync(cluster, RulesLevel.Latest);
+        await AssertEqualStatesAsync(cluster, Releases.Of040);
     }
 
     /// <summary>Waits until all members have the same state digest, and checks the level of their rules.</summary>

@@ -126,6 +126,8 @@ internal sealed class ImportingMember(ImportCluster cluster, byte id) : ITurnHan
 
     public void Log(LogEvent kind, Severity level, string text) => LogLines.Add(text);
 
+    public ulong Features => Membership.MemberFeatures.AllRules;
+
     public IStateMachine CreateMachine() => Machine;
 
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member) => new NullFrontend();

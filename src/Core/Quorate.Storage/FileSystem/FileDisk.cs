@@ -58,7 +58,8 @@ internal sealed class FileDisk : IDisk, IDisposable
 
     public string[] ListDirectories(string directory) => WithDescriptor(() => Names(directory, Directory.GetDirectories));
 
-    public void CreateDirectory(string directory) => PortableFile.Guarded(directory, () => PrivateFiles.CreateDirectory(directory, SyncDirectory));
+    public void CreateDirectory(string directory) =>
+        PortableFile.Guarded(directory, () => PrivateFiles.CreateDirectory(directory, SyncDirectory));
 
     public bool Exists(string path) => File.Exists(path);
 
