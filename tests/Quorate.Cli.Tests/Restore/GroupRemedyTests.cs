@@ -40,6 +40,7 @@ public sealed class GroupRemedyTests : RunningInstances
         await voter.ResumeAutopilotAsync();
         await StartReadyAsync(3, static o => o.Labels = "side=c,pair=yes");
         CreateGroup(voter, "single", "--replicas", "1");
+        await client.Groups.DeleteAsync("scratch"); // the status warns for a while that it has restarted empty
         await _cluster.WaitUntilAsync(async () => await voter.StatusAsync() is { Level: "ok" });
     }
 
