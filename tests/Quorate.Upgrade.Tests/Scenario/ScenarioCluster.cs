@@ -45,6 +45,7 @@ internal sealed class ScenarioCluster(bool joins, bool hasSecret, Action<string>
             $"backupDirectory={_directory.PathOf("backups")}",
             ClusterOptions.SmallSegments,
             .. joins ? (string[])[$"join={Seeds}", $"clusterName={Name}", "formingDelayMs=500"] : [],
+            .. joins && !hasSecret ? (string[])["replaceAfterMs=20000"] : [], // release 0.3.0 waits even if the address has a new disk
             .. hasSecret ? (string[])[$"secret={SecretOf((member.SecretSteps + 1) / 2)}"] : [],
             .. member.SecretSteps % 2 == 1 ? (string[])[$"previousSecret={SecretOf(member.SecretSteps / 2)}"] : [],
         ];

@@ -40,6 +40,8 @@ internal sealed partial class UpgradeScenario(int seed, EarlierRelease old, Earl
         await CreateGroupAsync();
         _load.Start(_servers);
         await CheckAsync();
+        if (!HasWindow && seed % 4 >= 2)
+            await _load.StopAsync(); // only a cluster without clients can return to such a release
         for (int step = 0; step < steps; step++)
         {
             var member = Members[_random.Next(Members.Length)];
@@ -55,7 +57,13 @@ internal sealed partial class UpgradeScenario(int seed, EarlierRelease old, Earl
     private (int Weight, Func<ScenarioMember, Task> Run)[] ActionsFor(ScenarioMember member) =>
         [
             (IsUpgraded ? 0 : 12, UpgradeAsync),
-            (member.Program == _new ? (IsUpgraded ? 5 : 2) : 0, RollBackAsync),
+            (
+                member.Program != _new ? 0
+                : !IsUpgraded ? 2
+                : _load.IsRunning ? 5
+                : 30,
+                RollBackAsync
+            ),
             (member.Program == _new ? (_mayRollBack ? 1 : 6) : 0, RollBackWithEmptyDiskAsync),
             (HasWindow && _mayRollBack && member.Program == _new ? (IsUpgraded ? 4 : 1) : 0, FinishAsync),
             (1, EmptyDiskAsync),
