@@ -44,6 +44,10 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
             && (groups is not null || survey.Copies.DistinctBy(static i => i.Card.Member!.Cluster).Count() > 1)
         )
             throw Refuse($"several clusters have this name. {RetireAdvice}");
+        if (choice.Retired is null && groups is not null && !Array.Exists(clusters, survey.HasAnsweringMajority))
+            throw Refuse(
+                "a member still serves, although most voters do not answer. If they are lost, it stops soon: repeat this command then"
+            );
         if (choice.Retired is null && groups is { IsEmpty: true })
             throw Refuse("a quorum of the voters answers, so the cluster needs no recovery. If it does not serve, see `quorate status`");
         if (survey.Running.Except(choice.Unrelated).ToArray() is [_, ..] running)

@@ -147,15 +147,15 @@ internal sealed class InstanceSurvey(string clusterName, string[] listed)
         return Array.FindAll(PartitionsOf(cluster), p => 2 * p.Voters.Count(answering.Contains) <= p.Voters.Length);
     }
 
-    /// <summary>Determines whether the root has a quorum, so that the cluster must not be replaced.</summary>
-    public bool HasQuorum(ClusterSighting cluster)
-    {
-        var members = MembersOf(cluster);
-        int votes = members.Count(i =>
-            i.Reply.Copy?.CanVote != false && cluster.Members.Configuration.IsVoter(i.Card.Member!.Id, i.Card.Directory)
-        );
-        return 2 * votes > cluster.Voters.Length || Array.Exists(members, static i => i.Card.Member!.IsServing);
-    }
+    /// <summary>Determines whether the root has a quorum, or had one a moment ago, so that the cluster must not be replaced.</summary>
+    public bool HasQuorum(ClusterSighting cluster) =>
+        HasAnsweringMajority(cluster) || Array.Exists(MembersOf(cluster), static i => i.Card.Member!.IsServing);
+
+    public bool HasAnsweringMajority(ClusterSighting cluster) =>
+        2
+            * MembersOf(cluster)
+                .Count(i => i.Reply.Copy?.CanVote != false && cluster.Members.Configuration.IsVoter(i.Card.Member!.Id, i.Card.Directory))
+        > cluster.Voters.Length;
 
     /// <summary>Returns when the copies, or else the candidates, last saw the cluster serve. If none has, it is their earliest start.</summary>
     public long? FindLastContactMillis()
