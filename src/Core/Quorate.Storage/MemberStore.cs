@@ -476,7 +476,8 @@ internal sealed partial class MemberStore : IDisposable
             throw new StorageRefusal(
                 $"{first.Description}: file {first.File}, offset {first.Offset}. "
                     + "The data cannot be recovered: there is no way to tell what was lost, and the other voters are not a quorum. "
-                    + $"Restore {first.File} from a backup and start again, or start with an empty data directory and lose all data"
+                    + $"Restore {first.File} from a backup and start again. Otherwise, keep this directory, because it may be the only "
+                    + "copy, and try `quorate recover`"
             );
         }
         foreach (var d in lost)

@@ -120,7 +120,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         if (options.AcceptsOlderJournal)
             _warnings.Add($"{file}: {problem}, as in a copy of a running member. The later writes are not recovered");
         else
-            _unknown.Add(new StorageDamage(file, offset, -1, 0, 0, problem + " (`quorate recover` continues without the later writes)"));
+            _unknown.Add(new StorageDamage(file, offset, -1, 0, 0, problem));
     }
 
     /// <summary>Discards the highest batch with a valid header if it is torn. No other batch can be torn (§2.1).</summary>
