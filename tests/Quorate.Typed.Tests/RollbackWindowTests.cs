@@ -120,6 +120,19 @@ public class RollbackWindowTests
         Replace(cluster, 3, s_new);
     }
 
+    /// <summary>A new release on a copy of the excluded directory has the same handshake.</summary>
+    [Fact]
+    public void An_exclusion_ends_when_the_same_directory_and_run_announce_the_level()
+    {
+        var cluster = new TypedCluster(3, release: s_new);
+        var outdated = cluster.Replace(3, s_old);
+        cluster.Network.Until(() => cluster[1].Member.Rules.Outdated.IsExcluded(new(3)));
+
+        outdated.Member.Facts.Announce(MemberFeatures.AllRules);
+
+        cluster.Network.Until(() => outdated.Member.Serving);
+    }
+
     [Fact]
     public void A_member_takes_nothing_from_one_that_uses_later_rules()
     {

@@ -23,7 +23,7 @@ internal sealed partial class Mesh
                     break;
                 peer.OnPong(answered, _now, _turn);
                 return;
-            case var _ when peer.Exclusion is not null:
+            case not FrameKind.Facts when peer.Exclusion is not null:
                 return;
             case FrameKind.Piece:
                 if (!link.TakePiece(body))

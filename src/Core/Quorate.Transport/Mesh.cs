@@ -145,14 +145,22 @@ internal sealed partial class Mesh
     public bool IsUp(ReplicaId peer) => _byId[peer.Value] is { IsUp: true };
 
     /// <summary>
-    /// Treats the link to a peer's present process as down: its frames are dropped, and it is sent only facts. The connections stay open,
+    /// Treats the link to a peer's present process as down: only facts are exchanged with it. The connections stay open,
     /// so that the process knows of this cluster and forms no other. Returns false if it is excluded already or not connected.
     /// </summary>
     public bool Exclude(ReplicaId id, string reason)
     {
-        bool isNew = _byId[id.Value]?.TryExclude(reason, _handler) == true;
-        LinkChanges += isNew ? 1 : 0;
-        return isNew;
+        LinkChanges++;
+        return _byId[id.Value]?.TryExclude(reason, _handler) == true;
+    }
+
+    /// <summary>Ends an exclusion, and starts the link again. A copy of a directory repeats its run, so its handshake has not ended it.</summary>
+    public void Readmit(ReplicaId id)
+    {
+        if (_byId[id.Value] is not { Exclusion: not null } peer)
+            return;
+        Disconnect(peer);
+        peer.Exclusion = null;
     }
 
     /// <summary>Gets why a connected peer is excluded, or <see langword="null"/>.</summary>

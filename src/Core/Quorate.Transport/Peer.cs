@@ -22,7 +22,7 @@ internal sealed class Peer(ReplicaId id)
     public IncomingLink? In;
     public bool IsEstablished => Out is { Stage: LinkStage.Established };
 
-    /// <summary>The process whose link carries nothing but this member's facts, and why (<see cref="Mesh.Exclude"/>).</summary>
+    /// <summary>The process whose link carries nothing but facts, and why (<see cref="Mesh.Exclude"/>).</summary>
     public (ulong Directory, ulong Run, string Reason)? Exclusion;
 
     public bool IsUp => IsEstablished && Exclusion is null;

@@ -47,6 +47,8 @@ internal sealed class OutdatedMembers(RulesMonitor rules, Mesh mesh, PeerFacts f
                 ? $"it uses the rules of {Releases.Describe(theirs)}: upgrade member {mesh.Identity.Self.Value}"
                 : Validate(MemberFeatures.LevelOf(fact.Features));
         Mutants.Swap(Mutant.OutdatedMemberAdmitted, ref reason, null);
+        if (reason is null)
+            mesh.Readmit(peer);
         if (reason is null || !mesh.Exclude(peer, reason))
             return;
         eventLog.Log(LogEvent.MemberOutdated, Severity.Error, Describe(peer)!);
