@@ -131,30 +131,14 @@ internal sealed class InstanceRecovery(InstanceSurvey survey, RecoveryChoice cho
     {
         if (choice.HasLocalBackup)
             return (survey.Instances[0], null);
-        ulong cluster = given is null ? ChooseClusterToRestore() : 0;
-        foreach (var (file, holder) in survey.Backups)
-            if (given is null ? cluster != 0 && file.ClusterId == cluster : given == file.Path || given == Path.GetFileName(file.Path))
-                return (holder, given is null ? RequireNewest(file) : file.Path);
-        throw Refuse(
-            given is null
-                ? "no instance has a readable backup in its backupDirectory. Name a file on this machine with --backup FILE"
-                : $"--backup {given} is neither a file on this machine, nor a backup that an instance has listed"
-        );
-    }
-
-    private string RequireNewest(StoredBackup file) =>
-        survey.Dates.FindRival(file) is { } rival
-            ? throw Refuse($"{rival.Path} may be newer than {file.Path}, if a wrong clock has dated one. Choose one with --backup FILE")
-            : file.Path;
-
-    /// <summary>The newest file may belong to a retired or an unrelated cluster, so the command does not guess.</summary>
-    private ulong ChooseClusterToRestore()
-    {
-        ulong[] saved = [.. survey.Backups.Select(static backup => backup.File.ClusterId).Where(static id => id != 0).Distinct()];
-        return survey.Clusters is [var lost] && saved.Contains(lost.Cluster) ? lost.Cluster
-            : saved is [] ? 0
-            : saved is [var only] && !Array.Exists(survey.Clusters, known => known.HasLog && known.Cluster != only) ? only
-            : throw Refuse("the backups may belong to another cluster than the lost one. Choose one with --backup FILE");
+        if (given is null)
+            return DefaultBackup.Of(survey) is var backup && backup.Holder is { } holder
+                ? (holder, backup.Path)
+                : throw Refuse(backup.Doubt);
+        foreach (var (file, reader) in survey.Backups)
+            if (given == file.Path || given == Path.GetFileName(file.Path))
+                return (reader, file.Path);
+        throw Refuse($"--backup {given} is neither a file on this machine, nor a backup that an instance has listed");
     }
 
     private RecoveryPlan.Retirement PlanRetirement(ulong id)

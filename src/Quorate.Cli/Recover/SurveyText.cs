@@ -39,7 +39,7 @@ internal static class SurveyText
             ? ("", "")
             : ($"\n    --use copies{gone}", "\nOnly the first of these keeps the data of the surviving copies.");
         return "If the silent instances can return with their data, start them instead of recovering. Otherwise, "
-            + $"repeat this command with one of:{copies}\n    --use backup{(survey is { Backups.Length: > 0, Clusters.Length: <= 1 } ? "" : " --backup FILE")}{gone}\n    --use empty{gone}{discards}";
+            + $"repeat this command with one of:{copies}\n    --use backup{(DefaultBackup.Of(survey).Holder is null ? " --backup FILE" : "")}{gone}\n    --use empty{gone}{discards}";
     }
 
     public static string Gone(IEnumerable<string> silent) => silent.Any() ? $" --gone {string.Join(',', silent)}" : "";
