@@ -17,7 +17,7 @@ internal sealed partial class ConnectedClient : QuorateClient
         Identity.RequiredName = options.ClusterName;
         Identity.IsRetired = options.IsRetired;
         Values = new ValueFormat(options);
-        Log = new ClientLog(options.LoggerFactory);
+        Log = new ClientLog(options.LoggerFactory, options.Strict);
         Context = new(options, Log);
         if (options.OutlastsShortages)
             Preloading.PrepareClient();

@@ -32,6 +32,8 @@ internal static partial class ConnectionString
             copy.OperationTimeout = null;
         if (copy.OperationTimeout is { } timeout && !DataRows.IsTimeout(timeout))
             throw new QuorateConfigurationException($"The operation timeout is {copy.OperationTimeout}. It must be from 1 ms to 1 day.");
+        if (!Enum.IsDefined(copy.Strict))
+            throw new QuorateConfigurationException($"The strict level {copy.Strict} is unknown. Use {nameof(QuorateStrictLevel.V0_5)}.");
         copy.ClientName ??= "";
         copy.ClusterName ??= "";
         if (Encoding.UTF8.GetByteCount(copy.ClientName) > MaxNameBytes)

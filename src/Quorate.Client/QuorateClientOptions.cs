@@ -95,6 +95,10 @@ public sealed class QuorateClientOptions
     /// </remarks>
     public bool AllowLossyValues { get; set; }
 
+    /// <summary>Gets or sets the release whose warnings about lost data or exclusion are errors. The default makes none an error.</summary>
+    /// <remarks>A call that breaks such a rule throws <see cref="QuorateStrictException"/> before it has any effect.</remarks>
+    public QuorateStrictLevel Strict { get; set; }
+
     /// <summary>
     /// Gets or sets the history to enable for the application's settings map, so that <c>quorate map undo</c> can revert a mistake. Use
     /// <c>new()</c> for the default limits. The default, <see langword="null"/>, enables none.

@@ -4,7 +4,7 @@ using Quorate.Wire.Platform;
 namespace Quorate.Client;
 
 /// <summary>Passes a client's events to its logger, from any thread. Without one, errors and gaps go to standard error.</summary>
-internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
+internal sealed class ClientLog(ILoggerFactory? factory, QuorateStrictLevel strict = default) : IEventLog
 {
     private const long RepeatMicros = 60_000_000;
     private volatile ILogger? _logger = factory?.CreateLogger(QuorateClient.TelemetryName);
@@ -13,7 +13,7 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
     private int _dropped;
     private long _descriptorsDueAt;
 
-    public MistakeLog Mistakes => _mistakes ?? LazyInitializer.EnsureInitialized(ref _mistakes, () => new(this));
+    public MistakeLog Mistakes => _mistakes ?? LazyInitializer.EnsureInitialized(ref _mistakes, () => new(this, strict));
 
     public static LogLevel LogLevelOf(Severity level) =>
         level switch

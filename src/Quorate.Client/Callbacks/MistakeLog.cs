@@ -19,7 +19,7 @@ internal enum Mistake
 }
 
 /// <summary>Warns of each mistake once per primitive, and of contention once per minute.</summary>
-internal sealed class MistakeLog(ClientLog log)
+internal sealed class MistakeLog(ClientLog log, QuorateStrictLevel strict)
 {
     /// <summary>The number of warnings for each mistake. It bounds the log and the memory of an application that generates names.</summary>
     public const int MaxWarnings = 100;
@@ -29,6 +29,9 @@ internal sealed class MistakeLog(ClientLog log)
     private readonly ConcurrentDictionary<(Mistake, string Group, string Name), bool> _reported = new();
     private readonly int[] _counts = new int[Enum.GetValues<Mistake>().Length];
     private long _contentionDueAt;
+
+    /// <summary>Gets whether the mistakes that would lose data or exclusion are errors.</summary>
+    public bool IsStrict => strict >= QuorateStrictLevel.V0_5;
 
     /// <summary>Determines whether the caller should now <see cref="Warn"/>. A repeated mistake allocates nothing.</summary>
     public bool IsFirst(Mistake mistake, string group, string name) =>
@@ -43,6 +46,15 @@ internal sealed class MistakeLog(ClientLog log)
     {
         if (IsFirst(mistake, rows.Client.Group.Name, rows.Name))
             Warn(describe(rows));
+    }
+
+    /// <summary>Reports a mistake that would lose data or exclusion. Call it before the harm.</summary>
+    /// <exception cref="QuorateStrictException">The application has chosen the strict level.</exception>
+    public void WarnOrRefuse(Mistake mistake, DataRows rows, Func<DataRows, string> describe)
+    {
+        if (IsStrict)
+            throw new QuorateStrictException(describe(rows));
+        WarnOnce(mistake, rows, describe);
     }
 
     public void WarnOfContention(string text)

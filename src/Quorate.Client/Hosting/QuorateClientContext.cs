@@ -15,6 +15,9 @@ public sealed class QuorateClientContext
     /// <summary>Gets the <see cref="QuorateClientOptions.ClientName"/>.</summary>
     public string ClientName => _options.ClientName;
 
+    /// <summary>Gets the <see cref="QuorateClientOptions.Strict"/> level.</summary>
+    public QuorateStrictLevel Strict => _options.Strict;
+
     /// <summary>Gets the time of the fake clock of an in-memory cluster, or <see langword="null"/> if there is none.</summary>
     public DateTimeOffset? TestTime => _options.TestClock?.Now;
 
