@@ -63,7 +63,7 @@ internal sealed class GrantWork : ReservedWork, IDisposable
     {
         _callback = callback;
         if (!callback.IsCompleted)
-            _waiter?.Client.Interceptor?.OnWorking(_waiter);
+            _waiter?.Client.Interceptor?.OnWorking(_waiter, callback, _stopping.Token);
         if (callback.IsCompleted)
             _onEnded();
         else

@@ -8,6 +8,7 @@ internal enum Mistake
 {
     KeptTimeToLive,
     OverwrittenRegistration,
+    RepeatedRegistration,
     DirectCall,
     NestedTransaction,
     NestedAcquisition,

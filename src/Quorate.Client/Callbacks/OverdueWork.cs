@@ -5,7 +5,7 @@ namespace Quorate.Client;
 /// <summary>Warns about a callback that keeps running after its grant was lost. The client cannot stop it.</summary>
 internal sealed class OverdueWork
 {
-    private const int GraceSeconds = 3;
+    public const int GraceSeconds = 3;
 
     /// <summary>The running callbacks, in the order of their losses.</summary>
     private static readonly LinkedList<OverdueWork> s_lost = new();

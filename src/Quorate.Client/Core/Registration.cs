@@ -26,6 +26,9 @@ internal abstract class Registration(PrimitiveKind kind, byte[] name) : Call
     /// <summary>Gets or sets whether the registration waits for disk space on the members.</summary>
     internal bool IsDelayed { get; set; }
 
+    /// <summary>Gets or sets whether a test keeps the row from being created again after a lost session.</summary>
+    internal bool IsHeldBack { get; set; }
+
     /// <summary>Gets or sets the version at which the row was last written.</summary>
     internal long Version { get; set; }
 

@@ -127,9 +127,17 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
             registration.IsCreated = false;
             if (registration.IsUnregistering)
                 Discard(registration);
-            else if (registration.CurrentCommand is not { Number: 0 })
+            else if (registration is not ({ CurrentCommand.Number: 0 } or { CurrentCommand: null, IsHeldBack: true }))
                 Create(registration);
         }
+    }
+
+    /// <summary>Creates a row that was held back.</summary>
+    public void Restore(Registration registration)
+    {
+        registration.IsHeldBack = false;
+        if (registration is { IsTracked: true, IsCreated: false, CurrentCommand: null })
+            Create(registration);
     }
 
     public void Fail(Registration registration, string reason)

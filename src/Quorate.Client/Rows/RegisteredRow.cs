@@ -18,12 +18,26 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
 
     private volatile bool _isDisposed;
 
+    /// <summary>Gets the session that keeps the entry in existence, or null if there is none.</summary>
+    public PartitionSession? Session => IsWanted ? _at : null;
+
     public async Task RegisterAsync(CancellationToken cancellationToken)
     {
-        using (cancellationToken.UnsafeRegister(static row => ((RegisteredRow)row!).TakeBack(), this))
-            await CreateInTimeAsync(cancellationToken).ConfigureAwait(false);
+        client.Interceptor?.NoteCaller();
+        client.Group.Owner.Registrations.Add(rows, key, this);
+        try
+        {
+            using (cancellationToken.UnsafeRegister(static row => ((RegisteredRow)row!).TakeBack(), this))
+                await CreateInTimeAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch
+        {
+            client.Group.Owner.Registrations.Remove(rows, key, this);
+            throw;
+        }
         if (_isDisposed)
             throw new OperationCanceledException(cancellationToken);
+        client.Interceptor?.OnRegistered(this, rows);
     }
 
     /// <summary>Removes an entry that the caller has not received yet, because it may be waiting for a blocked thread pool.</summary>
@@ -80,9 +94,9 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     private QuorateOutcomeUnknownException UpdateUnanswered() =>
         new($"The update of a registered entry of {rows} was not answered in time. The client stores the value when a member responds.");
 
-    /// <summary>Determines whether this is the registration of a key, and has not been disposed.</summary>
+    /// <summary>Determines whether this is the registration of a key, and has ended neither by its disposal nor with its fence.</summary>
     public bool Is(DataRows view, ReadOnlySpan<byte> other) =>
-        !_isDisposed && new PrimitiveName(view) == new PrimitiveName(rows) && other.SequenceEqual(key);
+        !_isDisposed && !rows.IsFenceOver && new PrimitiveName(view) == new PrimitiveName(rows) && other.SequenceEqual(key);
 
     /// <summary>Removes the entry. Like releasing a grant, it does not wait for an unreachable cluster.</summary>
     public async ValueTask DisposeAsync()
@@ -139,7 +153,6 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
 
     protected internal override void OnCreated()
     {
-        client.Group.Owner.Registrations.Add(rows, key, this);
         rows.MarkChanged(rows.CachedHashOf(key));
         _value.OnStored();
         _created.TrySetResult();

@@ -15,7 +15,14 @@ internal abstract class CallInterceptor
     public abstract Task<Grant?> WaitAsync(GrantWaiter waiter, string operation, CancellationToken cancellationToken);
 
     /// <summary>Reports that a callback under a grant has reached its first wait.</summary>
-    public abstract void OnWorking(GrantWaiter waiter);
+    /// <param name="stopping">The token with which the callback's caller stops it.</param>
+    public abstract void OnWorking(GrantWaiter waiter, Task callback, CancellationToken stopping);
+
+    /// <summary>Determines whether an attempt fails before its callback. If so, the interceptor disposes the item.</summary>
+    public abstract bool FailsAttempt(ItemWaiter waiter, IAsyncDisposable item);
+
+    /// <summary>Reports that an entry was registered.</summary>
+    public abstract void OnRegistered(RegisteredRow row, DataRows rows);
 
     /// <summary>Determines whether an optimistic attempt is to be treated as if another client had changed what it has read.</summary>
     public abstract bool Conflicts(string operation, string name);

@@ -10,7 +10,7 @@ public enum QuorateFaults
     /// <summary>The callback of a transaction or of <c>UpdateAsync</c> runs again, as after a conflict with another client.</summary>
     RepeatedCallback = 1,
 
-    /// <summary>A worker loses its work item during the work or before the completion, and the item is delivered again.</summary>
+    /// <summary>A worker fails an attempt, or loses its item before the completion, and the item is delivered again.</summary>
     RepeatedDelivery = 2,
 
     /// <summary>A write takes effect, but throws <see cref="QuorateOutcomeUnknownException"/>.</summary>
@@ -19,7 +19,7 @@ public enum QuorateFaults
     /// <summary>A write has no effect, and throws <see cref="QuorateOutcomeUnknownException"/>.</summary>
     UnknownNotApplied = 8,
 
-    /// <summary>A holder pauses and loses its locks, permits and leaderships. It continues after the next holder has worked.</summary>
+    /// <summary>A holder pauses and loses its locks, permits, leaderships and registrations. It continues after the others have worked.</summary>
     LostLock = 16,
 
     /// <summary>A watch or a subscription misses changes, and continues from the current state.</summary>

@@ -61,6 +61,7 @@ public static class QuorateInMemoryServiceCollectionExtensions
         services.RemoveAll<TestApplication>().AddSingleton(start);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IPostConfigureOptions<QuorateClientOptions>, TestApplication.Clients>());
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService, TestSettings>());
+        services.AddHostedService<HostStopDelay>();
         return services;
     }
 

@@ -52,7 +52,11 @@ public class LostDecisionTests
         public override Task<Grant?> WaitAsync(GrantWaiter waiter, string operation, CancellationToken cancellationToken) =>
             throw new NotSupportedException();
 
-        public override void OnWorking(GrantWaiter waiter) { }
+        public override void OnWorking(GrantWaiter waiter, Task callback, CancellationToken stopping) { }
+
+        public override bool FailsAttempt(ItemWaiter waiter, IAsyncDisposable item) => false;
+
+        public override void OnRegistered(RegisteredRow row, DataRows rows) { }
 
         public override bool Conflicts(string operation, string name) => false;
 

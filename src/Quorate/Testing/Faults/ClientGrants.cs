@@ -11,11 +11,15 @@ internal sealed class ClientGrants(TestClock clock)
     private readonly ConcurrentDictionary<GrantWaiter, bool> _waiters = [];
 
     private readonly ConcurrentDictionary<PartitionClient, bool> _partitions = [];
+    private readonly ConcurrentQueue<RegisteredRow> _registrations = [];
 
     public IEnumerable<GrantWaiter> Held => _waiters.Where(static w => !w.Value && w.Key.IsHeld).Select(static w => w.Key);
 
     /// <summary>Gets the faults that the loss of this client's sessions would cause.</summary>
-    public QuorateFaults Losses => Held.Aggregate(QuorateFaults.None, static (all, waiter) => all | LossOf(waiter));
+    public QuorateFaults Losses =>
+        Held.Aggregate(Registered.Any() ? QuorateFaults.LostLock : QuorateFaults.None, static (all, waiter) => all | LossOf(waiter));
+
+    private IEnumerable<PartitionSession> Registered => _registrations.Select(static row => row.Session).OfType<PartitionSession>();
 
     public static QuorateFaults LossOf(GrantWaiter waiter) =>
         waiter.Kind switch
@@ -27,6 +31,16 @@ internal sealed class ClientGrants(TestClock clock)
         };
 
     public void Use(PartitionClient partition) => _partitions[partition] = true;
+
+    public void Add(RegisteredRow row) => _registrations.Enqueue(row);
+
+    /// <summary>Ignores a work item whose attempt has failed, although the client still holds it.</summary>
+    public void Forget(ItemWaiter waiter) => _waiters.TryRemove(waiter, out _);
+
+    /// <summary>Keeps the registered entries away after the next expiry, as an outage of the client would.</summary>
+    public void HoldBackRegistrations() => ForEachRegistration(static (_, row) => row.IsHeldBack = true);
+
+    public void RestoreRegistrations() => ForEachRegistration(static (at, row) => at.Core.Registrations.Restore(row));
 
     public void Set(GrantWaiter waiter, bool isWaiting)
     {
@@ -52,7 +66,13 @@ internal sealed class ClientGrants(TestClock clock)
 
     /// <summary>Expires the sessions that the client has used. Completes when other clients can take over.</summary>
     public Task ExpireAsync() =>
-        Task.WhenAll(_partitions.Keys.Select(static partition => partition.Serving).Distinct().Select(ExpireAsync));
+        Task.WhenAll(_partitions.Keys.Select(static partition => partition.Serving).Union(Registered).Select(ExpireAsync));
+
+    private void ForEachRegistration(Action<PartitionSession, RegisteredRow> change)
+    {
+        foreach (var row in _registrations)
+            row.Session?.Deliver(at => change(at, row));
+    }
 
     private Task ExpireAsync(PartitionSession session)
     {

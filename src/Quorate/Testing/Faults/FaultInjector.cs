@@ -68,7 +68,31 @@ internal sealed class FaultInjector(FaultRun run, ClientGrants grants, bool hasF
         return grant;
     }
 
-    public override void OnWorking(GrantWaiter waiter) => VisitHolder(waiter, "callback", None);
+    public override void OnWorking(GrantWaiter waiter, Task callback, CancellationToken stopping)
+    {
+        if (hasFaults)
+            run.Callbacks.Watch(waiter, callback, stopping);
+        VisitHolder(waiter, FaultPoint.Callback, None);
+    }
+
+    public override bool FailsAttempt(ItemWaiter waiter, IAsyncDisposable item)
+    {
+        if (Visit(FaultPoint.Attempt, waiter.NameText, RepeatedDelivery) == None)
+            return false;
+        grants.Forget(waiter);
+        _ = run.RetryLaterAsync(waiter, item);
+        return true;
+    }
+
+    public override void OnRegistered(RegisteredRow row, DataRows rows)
+    {
+        if (IsOfStateMachine(rows.Name))
+            return;
+        grants.Add(row);
+        run.Activity.OnProgress();
+        if (Visit(FaultPoint.Registration, rows.Name, LostLock) != None)
+            _ = run.OvertakeAsync(grants); // the caller continues, and does not know that its entry is gone
+    }
 
     public override bool Conflicts(string operation, string name) => Visit(operation, name, RepeatedCallback) != None;
 

@@ -34,7 +34,11 @@ internal static class FaultMessage
 
     private static string[] DescribeFault(RecordedCall call, int index) =>
         call.Injected is { Fault: var fault }
-            ? [Invariant($"{fault} at call {index + 1}, {call}{(call.Site is null ? "" : " in " + call.Site)}"), "  " + Explain(fault)]
+            ?
+            [
+                Invariant($"{fault} at call {index + 1}, {call}{(call.Site is null ? "" : " in " + call.Site)}"),
+                "  " + Explain(fault, call.Operation),
+            ]
             : [];
 
     private static IEnumerable<string> ListCalls(RecordedCall[] calls) =>
@@ -43,19 +47,25 @@ internal static class FaultMessage
             .Where(i => calls.Take(Math.Max(0, i - CallsAround)..(i + CallsAround + 1)).Any(static near => near.Injected is not null))
             .Select(i => Invariant($"{i + 1, 4} {calls[i]}{(calls[i].Injected is { } point ? "  <- " + point.Fault : "")}"));
 
-    private static string Explain(QuorateFaults fault) =>
+    private static string Explain(QuorateFaults fault, string operation) =>
         fault switch
         {
+            QuorateFaults.RepeatedDelivery when operation == FaultPoint.Attempt =>
+                "The attempt failed, and later items ran before its retry. A work queue keeps no order, even with one worker.",
+            QuorateFaults.LostLock when operation == FaultPoint.Registration =>
+                "The client lost its session, so its registered entry was missing for a while. A registration excludes no other "
+                    + "instance, so do exclusive work under a lock or an election.",
             QuorateFaults.RepeatedCallback =>
                 "The callback ran again, as after a conflict. Move its side effects out, for example into a work item.",
             QuorateFaults.RepeatedDelivery =>
-                "The worker lost its item, which was delivered again. Make the work idempotent, for example with the item's Id.",
+                "The worker lost its item, which was delivered again. Make the work idempotent, for example with the item's Id, "
+                    + "and do not rely on the order of items.",
             QuorateFaults.UnknownApplied =>
                 "The write took effect, but its answer was lost. Make a retry detect that, and put related writes into one transaction.",
             QuorateFaults.UnknownNotApplied =>
                 "The write had no effect, and its outcome was unknown. Retry it, and put related writes into one transaction.",
             QuorateFaults.LostLock =>
-                "The holder lost its lock or leadership, and continued. Write through FencedBy(grant), or send the fencing token along. "
+                "The holder lost its locks, leaderships and registrations, and continued. Write through FencedBy(grant), or send the fencing token along. "
                     + "A semaphore or a read lock has no fence, so use a lock or a transaction.",
             QuorateFaults.WatchGap =>
                 "A watch missed changes. Use the current state, handle the gap of WatchEventsAsync, or use a log or a work queue.",

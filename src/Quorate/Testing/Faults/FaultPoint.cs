@@ -9,6 +9,11 @@ namespace Quorate.Testing;
 /// </summary>
 internal readonly partial record struct FaultPoint(QuorateFaults Fault, string Call, int Number)
 {
+    // The operations of the points that are no calls of the application.
+    public const string Callback = "callback";
+    public const string Attempt = "attempt";
+    public const string Registration = "map.register";
+
     /// <summary>Names a call. Numbers and GUIDs are left out of the primitive's name, because they may differ in each run.</summary>
     public static string CallOf(string operation, string name) => $"{operation}({Variable().Replace(name, "*")})";
 

@@ -22,6 +22,7 @@ internal sealed class FaultRun
         _members = members;
         Schedule = schedule;
         Gaps = new WatchGaps(Activity);
+        Callbacks = new LostCallbacks(schedule, Activity);
     }
 
     public FaultSchedule Schedule { get; }
@@ -29,6 +30,8 @@ internal sealed class FaultRun
     public TestActivity Activity { get; } = new();
 
     public WatchGaps Gaps { get; }
+
+    public LostCallbacks Callbacks { get; }
 
     /// <summary>Determines whether an exception is how an application passes a fault on to its caller.</summary>
     public static bool IsReportedFault(Exception? failure) =>
@@ -69,9 +72,19 @@ internal sealed class FaultRun
         GrantWaiter[] lost = [.. holders.SelectMany(static holder => holder.Held)];
         var continued = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _overtaking = continued.Task;
+        Array.ForEach(holders, static holder => holder.HoldBackRegistrations());
         await Task.WhenAll(holders.Select(static holder => holder.ExpireAsync())).ConfigureAwait(false);
         await Activity.WaitUntilQuietAsync(() => _clients.Any(client => lost.Any(client.Succeeds))).ConfigureAwait(false);
+        Array.ForEach(holders, static holder => holder.RestoreRegistrations());
         continued.SetResult();
+    }
+
+    /// <summary>Fails an attempt. Instead of its retry delay, the item waits until the workers have done what else they can.</summary>
+    public async Task RetryLaterAsync(ItemWaiter waiter, IAsyncDisposable item)
+    {
+        _members.Clock.SkipRetryDelay(waiter.Client.Serving.Core.SessionId, waiter.Token);
+        await Activity.WaitUntilQuietAsync(static () => true).ConfigureAwait(false);
+        await item.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>Completes when the other callers have done what they can, including a former holder that is still paused.</summary>

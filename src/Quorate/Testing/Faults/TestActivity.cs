@@ -14,7 +14,11 @@ internal sealed class TestActivity
 
     private readonly ConcurrentDictionary<(object Client, string Request), bool> _reads = [];
     private long _lastAt;
+    private long _pausedAt;
     private int _running;
+
+    /// <summary>Gets the time since a fault last paused a caller.</summary>
+    public TimeSpan SincePause => Stopwatch.GetElapsedTime(Volatile.Read(ref _pausedAt));
 
     /// <summary>Determines whether a client repeats a read although nothing has changed, as a test does while it waits.</summary>
     public bool IsPolling(object client, string request) => !_reads.TryAdd((client, request), true);
@@ -39,8 +43,11 @@ internal sealed class TestActivity
     {
         var paused = Stopwatch.StartNew();
         OnProgress(isRead: true);
-        do await Task.Delay(2).ConfigureAwait(false);
-        while (paused.Elapsed < s_maxPause && !IsQuietFor(hasOtherHolder?.Invoke() == true ? s_quietHolder : s_quiet));
+        do
+        {
+            Volatile.Write(ref _pausedAt, Stopwatch.GetTimestamp());
+            await Task.Delay(2).ConfigureAwait(false);
+        } while (paused.Elapsed < s_maxPause && !IsQuietFor(hasOtherHolder?.Invoke() == true ? s_quietHolder : s_quiet));
     }
 
     private bool IsQuietFor(TimeSpan time) =>

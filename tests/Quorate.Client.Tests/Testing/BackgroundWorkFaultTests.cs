@@ -1,0 +1,143 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using static Quorate.QuorateFaults;
+
+namespace Quorate.Client.Tests.Testing;
+
+/// <summary>Tests that a search finds the common mistakes of background work, and passes their corrections.</summary>
+[Trait("Tier", "Slow")]
+public class BackgroundWorkFaultTests
+{
+    [Fact]
+    public async Task One_worker_that_relies_on_the_order_of_a_work_queue_fails()
+    {
+        var failure = await FailAsync(RepeatedDelivery, static async cluster => Assert.Equal([1, 2, 3], await WorkAsync(cluster)));
+        Assert.Equal("RepeatedDelivery@attempt(q)#1", failure.Replay);
+        Assert.Contains("keeps no order", failure.Message, StringComparison.Ordinal);
+        await SearchAsync(RepeatedDelivery, static async cluster => Assert.Equal([1, 2, 3], (await WorkAsync(cluster)).Order()));
+    }
+
+    [Fact]
+    public async Task A_registered_entry_is_missing_for_a_while_and_then_returns()
+    {
+        var report = await SearchAsync(LostLock, static async cluster =>
+        {
+            var seen = cluster.ConnectWithoutFaults().GetMap<string, int>("alive");
+            await using var changes = seen.WatchAsync().GetAsyncEnumerator();
+            await seen.SetAsync("begin", 0);
+            await changes.MoveNextAsync();
+            await using var own = await cluster.Connect().GetMap<string, int>("alive").RegisterAsync("a", 1);
+            for (int i = 0; i < (cluster.Faults!.Schedule.Injected is [] ? 1 : 3); i++)
+                await changes.MoveNextAsync();
+            Assert.True(await seen.ContainsKeyAsync("a"));
+        });
+        Assert.Equal(new(2, LostLock, 0), report);
+    }
+
+    [Fact]
+    public async Task Instances_that_take_a_registration_for_exclusion_fail()
+    {
+        var failure = await FailAsync(LostLock, static async cluster =>
+        {
+            var (first, second) = (cluster.Connect().GetMap<int, int>("alive"), cluster.ConnectWithoutFaults().GetMap<int, int>("alive"));
+            await using var view = second.FollowAsync().GetAsyncEnumerator();
+            await view.MoveNextAsync();
+            await using var own = await first.RegisterAsync(1, 1);
+            await view.MoveNextAsync();
+            var next = view.MoveNextAsync().AsTask();
+            await first.GetAsync(1);
+            await second.SetAsync(2, 2);
+            await next;
+            Assert.True(view.Current.ContainsKey(1), "The second instance would take over the work of the first.");
+        });
+        Assert.Equal(LostLock, failure.Faults);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_leader_that_stops_only_with_its_caller_fails(bool endsWithException)
+    {
+        var failure = await FailAsync(LostLock, cluster => LeadAsync(cluster, static (_, stopping) => stopping, endsWithException));
+        Assert.Contains("Election \"e\" lost its grant, but ran until the test stopped it", failure.Message, StringComparison.Ordinal);
+        await SearchAsync(LostLock, cluster => LeadAsync(cluster, static (own, _) => own, endsWithException));
+    }
+
+    [Fact]
+    public async Task A_hosted_leader_that_stops_only_with_its_application_fails()
+    {
+        var failure = await FailAsync(LostLock, static async cluster =>
+        {
+            var builder = Host.CreateEmptyApplicationBuilder(null);
+            var rounds = new ConcurrentQueue<int>();
+            builder.Services.AddQuorateClient().AddSingleton(rounds).AddLeaderService<DeafLeader>("e").UseQuorateInMemory(cluster);
+            using var host = builder.Build();
+            await host.StartAsync();
+            await Wait.UntilAsync(() => rounds.Count >= 10);
+            await host.StopAsync();
+        });
+        Assert.Contains("had not ended 3 s after its grant was lost", failure.Message, StringComparison.Ordinal);
+    }
+
+    private static Task<QuorateFaultReport> SearchAsync(QuorateFaults faults, Func<QuorateInMemoryCluster, Task> test) =>
+        QuorateInMemory.RunWithFaultsAsync(test, o => (o.Faults, o.Combinations) = (faults, 0));
+
+    private static Task<QuorateFaultException> FailAsync(QuorateFaults faults, Func<QuorateInMemoryCluster, Task> test) =>
+        Assert.ThrowsAsync<QuorateFaultException>(() => SearchAsync(faults, test));
+
+    /// <summary>Returns the items in the order of their first runs.</summary>
+    private static async Task<List<int>> WorkAsync(QuorateInMemoryCluster cluster)
+    {
+        await cluster.ConnectWithoutFaults().GetWorkQueue<int>("q").AddRangeAsync([1, 2, 3]);
+        var handled = new ConcurrentQueue<int>();
+        using var stop = new CancellationTokenSource();
+        var worker = cluster
+            .Connect()
+            .GetWorkQueue<int>("q")
+            .RunAsync(
+                1,
+                (item, _) =>
+                {
+                    handled.Enqueue(item.Value);
+                    return Task.CompletedTask;
+                },
+                stop.Token
+            );
+        await Wait.UntilAsync(() => handled.Distinct().Count() == 3);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => worker);
+        return [.. handled.Distinct()];
+    }
+
+    private static async Task LeadAsync(
+        QuorateInMemoryCluster cluster,
+        Func<CancellationToken, CancellationToken, CancellationToken> choose,
+        bool endsWithException
+    )
+    {
+        using var stop = new CancellationTokenSource();
+        int rounds = 0;
+        var leading = cluster
+            .Connect()
+            .GetElection("e")
+            .RunAsync(
+                async (_, own) =>
+                {
+                    for (var token = choose(own, stop.Token); !token.IsCancellationRequested; Interlocked.Increment(ref rounds))
+                        await Task.Delay(10, endsWithException ? token : default);
+                },
+                stop.Token
+            );
+        await Wait.UntilAsync(() => rounds >= 10);
+        await stop.CancelAsync();
+        await leading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    private sealed class DeafLeader(IHostApplicationLifetime lifetime, ConcurrentQueue<int> rounds) : BackgroundService
+    {
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            for (; ; rounds.Enqueue(0))
+                await Task.Delay(10, lifetime.ApplicationStopping);
+        }
+    }
+}
