@@ -29,6 +29,29 @@ public class InMemoryTests
     }
 
     [Fact]
+    public async Task A_fake_clock_drives_a_rate_limiter()
+    {
+        var time = new FakeTimeProvider();
+        await using var quorate = QuorateInMemory.Start(o => o.TimeProvider = time);
+        var hourly = new System.Threading.RateLimiting.TokenBucketRateLimiterOptions
+        {
+            TokenLimit = 3,
+            TokensPerPeriod = 1,
+            ReplenishmentPeriod = TimeSpan.FromHours(1),
+            QueueLimit = 1,
+        };
+        await using var limiter = quorate.GetRateLimiter("mails", hourly);
+        Assert.Equal([true, false], [limiter.AttemptAcquire(3).IsAcquired, limiter.AttemptAcquire().IsAcquired]);
+
+        time.Advance(TimeSpan.FromHours(1));
+        Assert.Equal([true, false], [limiter.AttemptAcquire().IsAcquired, limiter.AttemptAcquire().IsAcquired]);
+
+        var queued = limiter.AcquireAsync().AsTask();
+        time.Advance(TimeSpan.FromHours(1));
+        Assert.True((await queued.WaitAsync(Wait.Timeout)).IsAcquired);
+    }
+
+    [Fact]
     public async Task A_fake_clock_drives_sliding_and_absolute_expiration()
     {
         var time = new FakeTimeProvider();

@@ -30,13 +30,15 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
     private static long MonotonicTicks => BootClock.Micros() * TimeSpan.TicksPerMicrosecond;
 
     /// <summary>Gets the bucket's time. It starts at the wall clock, runs monotonically, and catches up with other instances.</summary>
-    private long Now => Volatile.Read(ref _clockOrigin) + MonotonicTicks;
+    private long Now => TicksAt(BootClock.Micros());
+
+    /// <summary>Gets the time of an in-memory cluster's fake clock, which then is the bucket's time, or null.</summary>
+    public DateTimeOffset? TestTime => (map as ConnectedMap<string, byte[]>)?.Client.TestClock?.Now;
 
     private TimeSpan TimeToLive => TimeToAdd(_bucket.Limit);
 
     /// <summary>Gets the tokens as of the last answer, with those that are added until a time of the <see cref="BootClock"/>.</summary>
-    public long TokensAt(long micros) =>
-        _bucket.Fill(StateOf(_known), Volatile.Read(ref _clockOrigin) + (micros * TimeSpan.TicksPerMicrosecond)).Tokens;
+    public long TokensAt(long micros) => _bucket.Fill(StateOf(_known), TicksAt(micros)).Tokens;
 
     /// <summary>Gets the time until the bucket has this many tokens. It is negative if the bucket already has them.</summary>
     public TimeSpan TimeUntil(long tokens) =>
@@ -62,6 +64,8 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
         }
         return await CompareAndSetAsync(request).ConfigureAwait(false);
     }
+
+    private long TicksAt(long micros) => TestTime?.UtcTicks ?? Volatile.Read(ref _clockOrigin) + (micros * TimeSpan.TicksPerMicrosecond);
 
     private static BucketState? StateOf(Entry<string, byte[]>? entry) => BucketState.Read(entry?.Value);
 

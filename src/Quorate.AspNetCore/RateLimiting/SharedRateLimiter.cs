@@ -207,7 +207,7 @@ internal sealed class SharedRateLimiter : RateLimiter
             {
                 if (await TakeAsync(permits, _outage).ConfigureAwait(false) is not { } lease)
                 {
-                    double millis = _bucket.TimeUntil(first.Value.Weight - _supply.Held).TotalMilliseconds;
+                    double millis = _bucket.TestTime is null ? _bucket.TimeUntil(first.Value.Weight - _supply.Held).TotalMilliseconds : 0;
                     await Task.Delay((int)Math.Clamp(Math.Ceiling(millis), 1, s_maxPause.TotalMilliseconds)).ConfigureAwait(false);
                 }
                 else if (!TryAnswer(first, lease) && lease == SharedLease.Granted)
