@@ -46,6 +46,9 @@ internal sealed class MemberOptions
     /// <summary>Gets the HTTP address that is announced to peers, or an empty string.</summary>
     public string HttpAddress { get; init; } = "";
 
+    /// <summary>Gets the source of what the member's application waits for before it opens its HTTP port. Usually, that is nothing.</summary>
+    public Func<string> HostWait { get; init; } = static () => "";
+
     /// <summary>Gets the instance that has found this member's cluster, or <see langword="null"/> if the members are listed.</summary>
     public Joining.Instance? Instance { get; init; }
 

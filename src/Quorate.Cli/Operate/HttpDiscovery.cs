@@ -46,7 +46,7 @@ internal sealed class HttpDiscovery(HttpTargets settings, SslClientAuthenticatio
     private async Task<HttpEndpoint> FindAsync(Address server)
     {
         var (response, remote) = await QueryAsync(server);
-        if (response.Split('\n') is not [var directory, var http, var peer, .., ""])
+        if (response.Split('\n') is not [var directory, var http, var peer, .. var rest, ""])
         {
             return fallbackPort is { } port
                 ? new HttpEndpoint(false, server with { Port = port }, "")
@@ -57,7 +57,11 @@ internal sealed class HttpDiscovery(HttpTargets settings, SslClientAuthenticatio
                 );
         }
         if (HttpEndpoint.Parse(http, out _) is not { } bound)
-            throw new CommandException("the member has no HTTP port, which this command needs (see the setting http)");
+            throw new CommandException(
+                rest is [var wait, ..]
+                    ? $"the member runs, but its application has not opened the HTTP port, because it waits for {wait}"
+                    : "the member has no HTTP port, which this command needs (see the setting http)"
+            );
         string? firstFailure = null;
         foreach (var candidate in Candidates(bound, server, remote, peer).Distinct())
         {

@@ -198,7 +198,10 @@ internal static class MemberHttpClient
                 throw new CommandException($"{place}: {refusal} (see --tls-authority)", 1);
             }
             string reason = (error.InnerException as SocketException)?.Message ?? error.Message;
-            throw new CommandException($"{place}: {reason} (is a member running there? see --http)", 1);
+            throw new CommandException(
+                $"{place}: {reason} (is a member running there? see --http, or ask its client port with --servers)",
+                1
+            );
         }
         catch (TaskCanceledException)
         {

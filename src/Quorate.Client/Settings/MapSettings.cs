@@ -15,6 +15,7 @@ internal class MapSettings(string map) : IndexedSettings, IConfigurationSource
     private SettingsValidator? _validator;
     private ClientLog? _log;
     private volatile string? _rejection;
+    private volatile string _rejectedKeys = "";
     private volatile string? _denial;
     private volatile bool _hasValidSettings;
     private int _generation;
@@ -30,6 +31,9 @@ internal class MapSettings(string map) : IndexedSettings, IConfigurationSource
 
     /// <summary>Gets a warning of a rejection, or null. It has no keys or reasons, because anyone can read a member's status.</summary>
     public string? StatusWarning => _rejection is null ? null : "the application has rejected a change of its settings map: see its log";
+
+    /// <summary>Gets the keys that may have caused the <see cref="Rejection"/>, as text for a caller that may read the map.</summary>
+    public string RejectedKeys => _rejectedKeys;
 
     /// <summary>Gets whether the application has accepted any settings of the map.</summary>
     public bool HasValidSettings => _hasValidSettings;
@@ -231,6 +235,7 @@ internal class MapSettings(string map) : IndexedSettings, IConfigurationSource
         string rejection = $"The settings in {this} are rejected. {string.Join(' ', faults.Select(fault => fault.Describe(map)))} {effect}";
         if (rejection != _rejection)
             log.Log(LogEvent.Setting, Severity.Error, rejection);
+        _rejectedKeys = $"{SettingsFault.Describe([.. faults.SelectMany(static fault => fault.Keys).Distinct()])} in {this}";
         _rejection = rejection;
     }
 

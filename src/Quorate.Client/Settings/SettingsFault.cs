@@ -21,12 +21,15 @@ internal sealed record SettingsFault(string Options, string[] Keys, string Reaso
             .OrderByDescending(static value => value.Length)
             .Aggregate(message, static (text, value) => text.Replace(value, "***", StringComparison.Ordinal));
 
+    public static string Describe(string[] keys) =>
+        (keys.Length == 1 ? "the key " : "the keys ")
+        + string.Join(", ", keys.Take(MaxKeysShown).Select(static key => $"\"{key}\""))
+        + (keys.Length > MaxKeysShown ? ", ..." : "");
+
     public string Describe(string map)
     {
-        string keys =
-            string.Join(", ", Keys.Take(MaxKeysShown).Select(static key => $"\"{key}\"")) + (Keys.Length > MaxKeysShown ? ", ..." : "");
         string target = $"{Quote(map)} {(Keys is [var only] ? Quote(only) : "KEY")}";
-        return $"The options {Options} are invalid with the {(Keys.Length == 1 ? "key" : "keys")} {keys}: {Reason.TrimEnd('.')}. "
+        return $"The options {Options} are invalid with {Describe(Keys)}: {Reason.TrimEnd('.')}. "
             + $"Run `quorate map undo {target}` if the map has a history, or `quorate map put {target} VALUE`.";
     }
 

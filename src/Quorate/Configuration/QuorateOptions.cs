@@ -34,19 +34,22 @@ public sealed partial class QuorateOptions
     public string Peer { get; set; } = "";
 
     /// <summary>Gets or sets the directory for the log, snapshots and member identity. The default is <c>quorate-data</c>.</summary>
-    public string Data
-    {
-        get;
-        set => GivenData = field = value;
-    } = "quorate-data";
-
-    internal string? GivenData { get; private set; }
+    public string Data { get; set; } = "quorate-data";
 
     /// <summary>Gets whether the options name no other members.</summary>
     internal bool IsAlone => string.IsNullOrWhiteSpace(Members + Join + Keys);
 
     /// <summary>Gets or sets whether running alone is deliberate, whatever the host's configuration says.</summary>
     internal bool MayRunAlone { get; set; }
+
+    internal bool IsOneInstanceAllowed { get; private set; }
+
+    /// <summary>States that the application may run as a single instance, with a cluster of one member.</summary>
+    /// <remarks>
+    /// Otherwise, a hosted member without <see cref="Join"/> or <see cref="Members"/> warns outside the Development environment, because
+    /// each instance would grant the same lock. With <see cref="QuorateClientOptions.Strict"/>, it refuses to start.
+    /// </remarks>
+    public void AllowRunningAlone() => IsOneInstanceAllowed = true;
 
     /// <summary>
     /// Gets or sets the HOST:PORT for ZooKeeper and .NET clients. Port 0 picks a free port. The default is <c>127.0.0.1:2181</c>.

@@ -8,7 +8,13 @@ using Quorate.Typed.Gossip;
 namespace Quorate.Hosting;
 
 /// <summary>Collects the metrics of a member that serves ZooKeeper and typed clients.</summary>
-internal sealed class MemberMetricsSource(Member member, MemberFrontends frontends, DataTree tree, Recording? recording) : IMetricsSource
+internal sealed class MemberMetricsSource(
+    Member member,
+    MemberFrontends frontends,
+    DataTree tree,
+    Recording? recording,
+    Func<Client.MapSettings?> settings
+) : IMetricsSource
 {
     private const long RefreshMicros = 1_000_000;
     private readonly HashSet<SnapshotCounts> _snapshotCounts = [];
@@ -134,7 +140,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
             Locks = LockMetrics.Of(member),
             MovingPartitions = health.Groups.Sum(static g => g.Row.Partitions.Count(static p => p.IsMoving)),
             ClusterMayFail = health.MayFail,
-            SafeToStop = health.IsSafeToStop,
+            SafeToStop = health.IsSafeToStop && !HostSettingsStatus.PreventsRestart(settings()),
         };
     }
 

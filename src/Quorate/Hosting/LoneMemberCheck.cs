@@ -18,23 +18,25 @@ internal sealed class LoneMemberCheck(QuorateMember member, IConfiguration? conf
                 + "builder.AddQuorate(...), not builder.Services.AddQuorate(...), and after all configuration sources."
             : null;
 
-    private bool IsUnconfigured =>
-        member.Options is { IsAlone: true, MayRunAlone: false, GivenData: null, StorageLevel: not QuorateStorageLevel.Memory };
+    private string? Warning =>
+        member.Options is { IsAlone: true, MayRunAlone: false, IsOneInstanceAllowed: false } && environment?.IsDevelopment() == false
+            ? $"{Effect}, because it has no cluster in the environment {environment.EnvironmentName}. Set Join or Members in the "
+                + "section \"Quorate\", which builder.AddQuorate reads. If one instance is intended, call AllowRunningAlone() on its options."
+            : null;
+
+    /// <summary>Refuses the problem, if any, in an application that has chosen the strict level.</summary>
+    public void ThrowIfRefused(QuorateStrictLevel strict)
+    {
+        if (strict >= QuorateStrictLevel.V0_5 && (Error ?? Warning) is { } problem)
+            throw new QuorateStrictException(problem);
+    }
 
     /// <summary>Reports the problem, if any, in the log and in the member's status.</summary>
     public void Report()
     {
-        var log = MemberRunner.Of(member).EventLog;
-        member.RegistrationError = Error;
-        if (Error is not null)
-            log.Log(LogEvent.Setting, Severity.Error, Error);
-        else if (IsUnconfigured && environment?.IsDevelopment() == false)
-            log.Log(
-                LogEvent.Setting,
-                Severity.Warning,
-                $"{Effect}, because it is not configured for the environment {environment.EnvironmentName}. Set Join or Members in "
-                    + "the section \"Quorate\", which builder.AddQuorate reads. If one instance is intended, set Data to its directory."
-            );
+        member.RegistrationProblem = Error ?? Warning;
+        if (member.RegistrationProblem is { } problem)
+            MemberRunner.Of(member).EventLog.Log(LogEvent.Setting, Error is null ? Severity.Warning : Severity.Error, problem);
     }
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>

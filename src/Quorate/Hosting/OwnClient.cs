@@ -15,6 +15,7 @@ internal sealed class OwnClient(IServiceProvider services) : IPostConfigureOptio
         string given = options.ConnectionString?.Trim() ?? "";
         if (name != QuorateClientServiceCollectionExtensions.DefaultName)
             return;
+        services.GetRequiredService<LoneMemberCheck>().ThrowIfRefused(options.Strict);
         var member = services.GetRequiredService<QuorateMember>();
         if (given is "" or [';', ..])
         {

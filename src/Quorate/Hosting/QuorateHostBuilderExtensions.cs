@@ -59,10 +59,10 @@ public static class QuorateHostBuilderExtensions
     {
         var member = provider.GetRequiredService<QuorateMember>();
         member.SettingsMap = settings;
-        member.StartOnce();
         var client =
             provider.GetRequiredService<QuorateClient>() as ConnectedClient
             ?? throw new NotSupportedException($"Cannot load the settings in {settings}: Quorate did not create the registered client.");
+        member.StartOnce(); // only now, because the client's strict level may refuse the member
         var gate = provider.GetRequiredService<SettingsGate>();
         gate.MemberEnded = member.Ended;
         var host = provider.GetRequiredService<IOptions<HostOptions>>().Value;

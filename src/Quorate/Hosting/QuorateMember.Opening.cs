@@ -119,7 +119,7 @@ public sealed partial class QuorateMember : IRunnable
             member,
             _runner.Stop.Lifecycle,
             _clock,
-            new MemberMetricsSource(member, _frontends!, _tree!, _recording),
+            new MemberMetricsSource(member, _frontends!, _tree!, _recording, () => SettingsMap),
             Describe
         )
         {
@@ -288,6 +288,7 @@ public sealed partial class QuorateMember : IRunnable
             Peers = peers,
             ClientAddress = PortSettings.PlainAddress(Options),
             HttpAddress = Http,
+            HostWait = () => HostSettingsStatus.WaitOf(SettingsMap, withKeys: Options.Users.Length == 0),
             FormWithQuorum = Options.FormWithQuorum,
             Rollback = RollbackSetting.Of(Options),
             ReadOnlyAfterMicros = Options.Compatibility.ReadOnlyMode ? Math.Max(Options.TickTime, 2000) * Instant.MicrosPerMilli : null,

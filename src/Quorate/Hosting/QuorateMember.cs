@@ -87,8 +87,8 @@ public sealed partial class QuorateMember : IServed
     /// <summary>Gets the schedule of backups, or null if there is none or the member has not started.</summary>
     internal Backups.BackupSchedule? Backups { get; private set; }
 
-    /// <summary>Gets or sets the <see cref="LoneMemberCheck.Error"/> of the member's host.</summary>
-    internal string? RegistrationError { get; set; }
+    /// <summary>Gets or sets what the <see cref="LoneMemberCheck"/> of the member's host has found.</summary>
+    internal string? RegistrationProblem { get; set; }
 
     internal Client.MapSettings? SettingsMap { get; set; }
 
@@ -199,7 +199,7 @@ public sealed partial class QuorateMember : IServed
     public async Task<MemberStatus> StatusAsync(CancellationToken cancellationToken = default)
     {
         if (_runner.Candidacy is { } candidacy)
-            return CandidateStatus.Of(_runner, candidacy);
+            return HostSettingsStatus.Apply(CandidateStatus.Of(_runner, candidacy), SettingsMap);
         var (status, configuration) = await QueryAsync(
                 member => (Describe(member), member.Formed ? member.KnownConfiguration : null),
                 cancellationToken
@@ -469,7 +469,9 @@ public sealed partial class QuorateMember : IServed
     /// <summary>All node counts include the root twice, to agree with ZooKeeper's <c>mntr</c> and <c>srvr</c>.</summary>
     internal const int ExtraRootCount = 1;
 
-    private MemberStatus Describe(Member member)
+    private MemberStatus Describe(Member member) => HostSettingsStatus.Apply(DescribeMember(member), SettingsMap);
+
+    private MemberStatus DescribeMember(Member member)
     {
         var sessions = member.Sessions;
         var status = member.Status;
@@ -518,7 +520,7 @@ public sealed partial class QuorateMember : IServed
             [
                 .. HealthProblem.Of(ProblemKind.Membership, [.. member.MembershipWarnings(), member.Health.Quorum.Absence]),
                 .. HealthProblem.Of(ProblemKind.StorageLevel, [member.Store.OtherLevel]),
-                .. HealthProblem.Of(ProblemKind.Registration, [RegistrationError]),
+                .. HealthProblem.Of(ProblemKind.Registration, [RegistrationProblem]),
                 .. HealthProblem.Of(ProblemKind.RejectedSettings, [SettingsMap?.StatusWarning]),
                 .. ResourceWarnings.Of(member, _clock.Now.WallMillis),
             ],

@@ -77,16 +77,23 @@ internal static class MemberHttp
     private static Task Probe(HttpContext context, bool holds, string yes, string no) =>
         Reply.TextAsync(context, holds ? 200 : 503, (holds ? yes : no) + "\n");
 
+    private static async Task<MemberStatus> StatusForAsync(HttpContext context, IServed member)
+    {
+        var status = await member.StatusAsync(context.RequestAborted).ConfigureAwait(false);
+        bool isTrusted = HttpAccess.IsLocal(context) || HttpCaller.Of(context).MayAdminister;
+        return isTrusted ? HostSettingsStatus.WithKeys(status, (member as QuorateMember)?.SettingsMap) : status;
+    }
+
     private static Task SafeToStopAsync(HttpContext context, IServed member) => Reply.HandleAsync(context, 503, async () =>
         {
-            var status = await member.StatusAsync(context.RequestAborted).ConfigureAwait(false);
+            var status = await StatusForAsync(context, member).ConfigureAwait(false);
             await Probe(context, status.SafeToStop == true, "safe to stop", "not safe to stop: " + status.WhyNotSafeToStop)
                 .ConfigureAwait(false);
         });
 
     public static Task StatusAsync(HttpContext context, IServed member) => Reply.HandleAsync(context, 503, async () =>
         {
-            var status = await member.StatusAsync(context.RequestAborted).ConfigureAwait(false);
+            var status = await StatusForAsync(context, member).ConfigureAwait(false);
             await Reply.StatusAsync(context, status).ConfigureAwait(false);
         });
 }

@@ -21,6 +21,9 @@ public sealed class QuorateInMemoryOptions
     /// <summary>Gets or sets an action that changes the options of each client.</summary>
     public Action<QuorateClientOptions>? ConfigureClient { get; set; }
 
+    /// <summary>Gets or sets the lowest <see cref="QuorateClientOptions.Strict"/> level of the cluster's clients.</summary>
+    public QuorateStrictLevel Strict { get; set; }
+
     /// <summary>Gets or sets the logger factory that the members and clients use.</summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 
@@ -44,6 +47,7 @@ public sealed class QuorateInMemoryOptions
     internal QuorateClientOptions Configure(QuorateClientOptions client)
     {
         client.LoggerFactory ??= LoggerFactory;
+        client.Strict = client.Strict < Strict ? Strict : client.Strict;
         ConfigureClient?.Invoke(client);
         return client;
     }

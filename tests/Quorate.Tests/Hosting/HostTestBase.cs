@@ -23,7 +23,11 @@ public abstract class HostTestBase : IAsyncLifetime
         Data.Dispose();
     }
 
-    protected static void InMemory(QuorateOptions options) => (options.Storage, options.Listen) = ("memory", "127.0.0.1:0");
+    protected static void InMemory(QuorateOptions options)
+    {
+        (options.Storage, options.Listen) = ("memory", "127.0.0.1:0");
+        options.AllowRunningAlone();
+    }
 
     protected static async Task<IHost> StartAsync(IHost host)
     {

@@ -40,6 +40,53 @@ public sealed class RegistrationTests : HostTestBase
         Assert.Contains(error, (await host.Services.GetRequiredService<QuorateMember>().StatusAsync()).MembershipWarnings);
     }
 
+    [Theory, InlineData("Staging", false, true), InlineData("Production", true, false), InlineData("Development", false, false)]
+    public async Task A_lone_member_outside_Development_warns_or_is_refused_unless_it_is_intended(
+        string stage,
+        bool isIntended,
+        bool isReported
+    )
+    {
+        IHost BuildAt(QuorateStrictLevel level, string? settingsMap) =>
+            Build(b =>
+            {
+                b.Environment.EnvironmentName = stage;
+                b.AddQuorate(
+                    o =>
+                    {
+                        (o.Data, o.Listen) = (Path.Join(Data.Path, $"{level}{settingsMap}"), "127.0.0.1:0");
+                        if (isIntended)
+                            o.AllowRunningAlone();
+                    },
+                    settingsMap
+                );
+                b.Services.AddQuorateClient(o => o.Strict = level);
+            });
+
+        foreach (string? settingsMap in (string?[])[null, "settings"])
+        {
+            var refusal = await Record.ExceptionAsync(() => StartAsync(BuildAt(QuorateStrictLevel.V0_5, settingsMap)));
+            Assert.Equal(isReported ? typeof(QuorateStrictException) : null, refusal?.GetType());
+            Assert.Equal(!isReported, Directory.Exists(Path.Join(Data.Path, $"V0_5{settingsMap}")));
+        }
+        var member = (await StartAsync(BuildAt(QuorateStrictLevel.None, null))).Services.GetRequiredService<QuorateMember>();
+        await member.Serving;
+        string[] expected = isReported ? [await WaitForLogAsync(LogLevel.Warning, "call AllowRunningAlone()")] : [];
+        Assert.Equal(expected, (await member.StatusAsync()).MembershipWarnings);
+    }
+
+    [Fact]
+    public Task The_strict_level_refuses_an_unread_cluster_even_if_one_instance_is_allowed() =>
+        Assert.ThrowsAsync<QuorateStrictException>(() =>
+            StartAsync(
+                Build(b =>
+                {
+                    b.Configuration["Quorate:Members"] = Two;
+                    b.Services.AddQuorate(InMemory).AddQuorateClient(static o => o.Strict = QuorateStrictLevel.V0_5);
+                })
+            )
+        );
+
     [Fact]
     public async Task Code_may_remove_the_cluster_that_it_has_read()
     {

@@ -5,10 +5,13 @@ namespace Quorate.Runtime.Frontends;
 
 /// <summary>
 /// Reports the member's HTTP address on the client port, so that commands need only one address for a member. It needs no session, and
-/// therefore works without a quorum. The response has three lines: the directory id, the HTTP address and the peer address.
+/// therefore works without a quorum. The response has three lines: the directory id, the HTTP address and the peer address. A fourth is
+/// present while the member's application has not opened its HTTP port, and says what it waits for.
 /// </summary>
 internal sealed class HttpAddressPort(Member member) : IFrontend
 {
+    private const int MaxWaitChars = 800;
+
     public static ReadOnlySpan<byte> Magic => "quoh"u8;
 
     public long NextWake => Instant.Never;
@@ -23,6 +26,8 @@ internal sealed class HttpAddressPort(Member member) : IFrontend
                 string.Create(CultureInfo.InvariantCulture, $"{member.Store.Identity.Directory:x16}\n{http}\n{options.ListedAddress}\n")
             )
         );
+        if (options.HostWait() is { Length: > 0 } wait)
+            connection.Output.Bytes(Encoding.UTF8.GetBytes(LongText.Shorten(wait.ReplaceLineEndings(" "), MaxWaitChars) + "\n"));
         connection.Flush();
         return null;
     }

@@ -41,7 +41,7 @@ internal static class AdviceTable
             ProblemKind.WithoutVote => Row(WithoutVote(s, p.Member), Wait),
             ProblemKind.Membership => Row(Membership(s), FollowSteps),
             ProblemKind.StorageLevel => Row(OtherLevel(s, p.Text), "Check the storage setting."),
-            ProblemKind.Registration => Row(Registration(p.Text), "Correct the call of AddQuorate."),
+            ProblemKind.Registration => Row(Registration(p.Text), "Correct its configuration or the call of AddQuorate."),
             ProblemKind.RejectedSettings => Row(RejectedSettings(), "Correct or undo the change."),
             ProblemKind.Groups => Row(GroupAdvice.Of(s), FollowSteps),
             ProblemKind.DiskFull => Row(DiskFull(s, p.Text), FreeSpace),

@@ -273,13 +273,7 @@ internal static class ClusterAdvice
         );
 
     public static Advice Registration(string error) =>
-        new(
-            "registration",
-            Warning,
-            "This member runs alone, although a cluster is configured",
-            "build/embedding.md#configuration",
-            [new(error)]
-        );
+        new("registration", Warning, "This member runs alone, probably by mistake", "build/embedding.md#configuration", [new(error)]);
 
     public static Advice RejectedSettings() =>
         new(
