@@ -10,7 +10,7 @@ if (args is not [var name])
     return 2;
 }
 string connection = Environment.GetEnvironmentVariable("ConnectionStrings__quorate") ?? "127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183";
-await using var quorate = QuorateClient.Create(connection);
+await using var quorate = QuorateClient.Create(connection, o => o.Strict = QuorateStrictLevel.V0_5);
 var room = quorate.GetTopic<Line>("chat");
 var people = quorate.GetMap<string, string>("chat:people");
 using var leaving = new CancellationTokenSource();

@@ -20,7 +20,7 @@ public abstract class BugTests(QuorateFaults fault)
     public async Task A_test_with_faults_finds_the_bug()
     {
         var failure = await Assert.ThrowsAsync<QuorateFaultException>(() =>
-            QuorateInMemory.RunWithFaultsAsync(cluster => TestAsync(cluster, isCorrected: false))
+            QuorateInMemory.RunWithFaultsAsync(cluster => TestAsync(cluster, isCorrected: false), Configure)
         );
         Console.WriteLine(failure.Message);
         Assert.Equal(fault, failure.Faults);
@@ -30,9 +30,11 @@ public abstract class BugTests(QuorateFaults fault)
     [Fact]
     public async Task The_corrected_version_passes_with_faults()
     {
-        var report = await QuorateInMemory.RunWithFaultsAsync(cluster => TestAsync(cluster, isCorrected: true));
+        var report = await QuorateInMemory.RunWithFaultsAsync(cluster => TestAsync(cluster, isCorrected: true), Configure);
         Assert.Equal(fault, report.Injected & fault);
     }
+
+    private static void Configure(QuorateFaultOptions options) => options.Cluster.Strict = QuorateStrictLevel.V0_5;
 
     protected abstract Task TestAsync(QuorateInMemoryCluster cluster, bool isCorrected);
 }

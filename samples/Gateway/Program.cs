@@ -5,6 +5,7 @@
 //     dotnet run --no-build --project samples/Gateway
 //     curl localhost:5000/orders localhost:5000/summary     # repeat this while you start, stop and kill instances
 //     ./quorate services
+using Quorate;
 using Yarp.ReverseProxy.Configuration;
 
 var builder = WebApplication.CreateBuilder(args);
@@ -13,6 +14,7 @@ if (builder.Configuration["Quorate:join"] is not null)
     builder.AddQuorate(); // an embedded member instead of a separate cluster
 else
     builder.Services.AddQuorateClient(builder.Configuration.GetConnectionString("quorate") ?? "127.0.0.1:2181");
+builder.Services.AddQuorateClient(o => o.Strict = QuorateStrictLevel.V0_5);
 builder.Services.AddHealthChecks().AddQuorateClient();
 
 (builder.Configuration["role"] == "orders" ? BuildOrders(builder) : BuildGateway(builder)).Run();

@@ -7,7 +7,7 @@
 using Quorate;
 
 var builder = Host.CreateApplicationBuilder(args);
-builder.Services.AddQuorateClient(); // ConnectionStrings:quorate in appsettings.json
+builder.Services.AddQuorateClient(o => o.Strict = QuorateStrictLevel.V0_5); // ConnectionStrings:quorate in appsettings.json
 builder.Services.AddLeaderService<Billing>("billing"); // instead of AddHostedService<Billing>()
 builder.Build().Run();
 

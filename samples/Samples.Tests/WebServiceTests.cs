@@ -53,7 +53,7 @@ public sealed class WebServiceTests : IDisposable
     }
 
     [Fact]
-    public async Task An_instance_that_misses_its_configuration_warns()
+    public async Task An_instance_that_misses_its_configuration_does_not_start()
     {
         string program = Path.Join(
             AppContext.BaseDirectory.Replace("Samples.Tests", "WebService", StringComparison.Ordinal),
@@ -63,7 +63,7 @@ public sealed class WebServiceTests : IDisposable
             ["dotnet", program, "--environment=Production", "--urls=http://127.0.0.1:0", "--Quorate:Listen=127.0.0.1:0"],
             new ChildOptions { WorkingDirectory = _directory.Path }
         );
-        await instance.WaitForOutputAsync("it is not configured for the environment Production");
+        await instance.WaitForOutputAsync("it has no cluster in the environment Production");
     }
 
     public void Dispose() => _directory.Dispose();

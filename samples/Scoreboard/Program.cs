@@ -5,6 +5,7 @@
 //     dotnet run --no-build --project samples/Scoreboard -- --instance 1     # and 2 and 3; then open http://127.0.0.1:5001
 using System.Net;
 using Orleans.Configuration;
+using Quorate;
 using Scoreboard;
 
 var builder = WebApplication.CreateBuilder(args);
@@ -27,6 +28,7 @@ builder.AddQuorate(o =>
     o.ZooKeeper = $"127.0.0.1:{Port(2, instance)}";
     o.Data = builder.Configuration["data"] ?? Path.Combine(Path.GetTempPath(), $"scoreboard-{instance}");
 });
+builder.Services.AddQuorateClient(o => o.Strict = QuorateStrictLevel.V0_5);
 builder.UseOrleans(silo =>
     silo.UseQuorateClustering(o => o.SeparateByServiceId = true)
         .UseQuorateReminderService()

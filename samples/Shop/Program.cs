@@ -12,7 +12,7 @@ using Quorate;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Configuration.AddQuorate(optional: true); // the map "settings", if it exists, overrides appsettings.json
-builder.Services.AddQuorateClient(); // ConnectionStrings:quorate in appsettings.json
+builder.Services.AddQuorateClient(o => o.Strict = QuorateStrictLevel.V0_5); // ConnectionStrings:quorate in appsettings.json
 builder.Services.AddHealthChecks().AddQuorateClient();
 builder.Services.AddQuorateCache().AddHybridCache();
 builder.Services.AddHostedService<Mailer>();

@@ -6,7 +6,7 @@
 using Quorate;
 
 string servers = Environment.GetEnvironmentVariable("ConnectionStrings__quorate") ?? "127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183";
-await using var quorate = QuorateClient.Create(servers);
+await using var quorate = QuorateClient.Create(servers, o => o.Strict = QuorateStrictLevel.V0_5);
 await using var concert = await quorate.OpenStateMachineAsync<Concert>("concert");
 while (Console.ReadLine() is { } line)
 {

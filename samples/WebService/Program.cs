@@ -5,6 +5,7 @@ var builder = WebApplication.CreateBuilder(args);
 builder.AddQuorate(settingsMap: "settings"); // a member, its client, health checks and shared settings
 builder.Services.AddQuorateClient(o =>
 {
+    o.Strict = QuorateStrictLevel.V0_5; // a mistake that would lose data is an error, not a warning
     o.OperationTimeout = TimeSpan.FromSeconds(5);
     o.SettingsHistory = new(); // a change of the settings can be undone
 });

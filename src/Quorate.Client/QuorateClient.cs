@@ -53,6 +53,17 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     /// <exception cref="QuorateConfigurationException">An address or an option is invalid.</exception>
     public static QuorateClient Create(string connectionString) => Create(new QuorateClientOptions { ConnectionString = connectionString });
 
+    /// <inheritdoc cref="Create(string)"/>
+    /// <param name="connectionString">Member addresses, optionally followed by options.</param>
+    /// <param name="configure">Sets the options that the connection string does not set.</param>
+    public static QuorateClient Create(string connectionString, Action<QuorateClientOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        var options = new QuorateClientOptions { ConnectionString = connectionString };
+        configure(options);
+        return Create(options);
+    }
+
     /// <summary>
     /// Creates a client from options. The client connects in the background, so this method does not wait for the network.
     /// </summary>

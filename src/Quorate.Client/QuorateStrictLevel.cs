@@ -14,6 +14,6 @@ public enum QuorateStrictLevel
 }
 
 /// <summary>The exception that is thrown when a call breaks a rule of the application's <see cref="QuorateStrictLevel"/>.</summary>
-/// <remarks>The call had no effect. The message names the remedy.</remarks>
+/// <remarks>The call was not sent, or its transaction was not committed. The message names the remedy.</remarks>
 /// <param name="message">The error message.</param>
 public sealed class QuorateStrictException(string message) : InvalidOperationException(message);

@@ -2,11 +2,15 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>Collects the calls that bypass a transaction during one run of its callback, and warns of them (transactions.md §8).</summary>
-internal sealed class CallbackScope(ConnectedClient client)
+/// <summary>Collects the calls that bypass a transaction during one run of its callback, and reports them (transactions.md §8).</summary>
+internal sealed class CallbackScope(ConnectedClient client, ConnectedTransaction transaction)
 {
     /// <summary>The number of reads of one primitive that are compared with each of the transaction's rows.</summary>
     private const int MaxReads = 1_000;
+
+    private const string NestedText =
+        "TransactAsync was called inside the callback of another transaction. The inner transaction commits by itself, even if the "
+        + "outer one fails or runs again. Pass the outer transaction to the inner code instead.";
 
     private static readonly AsyncLocal<CallbackScope?> s_current = new();
 
@@ -18,31 +22,31 @@ internal sealed class CallbackScope(ConnectedClient client)
     public static CallbackScope? Current => s_current.Value is { _hasEnded: false } scope ? scope : null;
 
     /// <summary>Runs a transaction's callback in this scope.</summary>
-    public async Task<T> RunAsync<T>(
-        Func<QuorateTransaction, CancellationToken, Task<T>> work,
-        ConnectedTransaction transaction,
-        CancellationToken cancellationToken
-    )
+    public async Task<T> RunAsync<T>(Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken)
     {
         s_current.Value = this;
+        T result;
         try
         {
-            return await work(transaction, cancellationToken).ConfigureAwait(false);
+            result = await work(transaction, cancellationToken).ConfigureAwait(false);
         }
-        finally
+        catch
         {
-            if (End() is { } calls)
-                Report(calls, transaction);
+            End(mayRefuse: false); // the callback's own exception prevents the commit
+            throw;
         }
+        End(mayRefuse: true);
+        return result;
     }
 
     public void OnTransaction(ConnectedClient other)
     {
-        if (other == client && client.Log.Mistakes.IsFirst(Mistake.NestedTransaction, "", ""))
-            client.Log.Mistakes.Warn(
-                "TransactAsync was called inside the callback of another transaction. The inner transaction commits by itself, even if the "
-                    + "outer one fails or runs again. Pass the outer transaction to the inner code instead."
-            );
+        if (other != client)
+            return;
+        if (client.Log.Mistakes.IsStrict)
+            throw new QuorateStrictException(NestedText);
+        if (client.Log.Mistakes.IsFirst(Mistake.NestedTransaction, "", ""))
+            client.Log.Mistakes.Warn(NestedText);
     }
 
     /// <summary>Records a request, given its arguments as they are sent.</summary>
@@ -70,10 +74,14 @@ internal sealed class CallbackScope(ConnectedClient client)
 
     public void OnWrite(DataRows rows)
     {
+        if (client.Log.Mistakes.IsStrict && rows.Client.IsOf(client) && IsUsed(new(rows)))
+            throw new QuorateStrictException(DescribeWrite(rows));
         lock (_gate)
             if (CallsOf(rows) is { } calls)
                 calls.HasWrite = true;
     }
+
+    private bool IsUsed(PrimitiveName name) => Array.Exists(transaction.Uses(), use => new PrimitiveName(use.View) == name);
 
     private void Add(DataRows rows, DirectRead read)
     {
@@ -91,7 +99,7 @@ internal sealed class CallbackScope(ConnectedClient client)
     }
 
     /// <summary>Takes the calls, so that a task that has inherited this scope does not keep them in memory.</summary>
-    private Dictionary<PrimitiveName, DirectCalls>? End()
+    private Dictionary<PrimitiveName, DirectCalls>? TakeCalls()
     {
         lock (_gate)
         {
@@ -101,16 +109,20 @@ internal sealed class CallbackScope(ConnectedClient client)
         }
     }
 
-    private void Report(Dictionary<PrimitiveName, DirectCalls> all, ConnectedTransaction transaction)
+    private void End(bool mayRefuse)
     {
+        if (TakeCalls() is not { } all)
+            return;
+        var log = client.Log.Mistakes;
+        Action<Mistake, DataRows, Func<DataRows, string>> report = mayRefuse ? log.WarnOrRefuse : log.WarnOnce;
         foreach (var (view, row) in transaction.Uses())
         {
             if (!all.TryGetValue(new(view), out var calls))
                 continue;
             if (calls.HasWrite)
-                client.Log.Mistakes.WarnOnce(Mistake.DirectCall, view, DescribeWrite);
+                report(Mistake.DirectCall, view, DescribeWrite);
             else if (row is not null && calls.Reads.Exists(read => read.Bypasses(row)))
-                client.Log.Mistakes.WarnOnce(Mistake.DirectCall, view, DescribeRead);
+                report(Mistake.DirectCall, view, DescribeRead);
         }
     }
 

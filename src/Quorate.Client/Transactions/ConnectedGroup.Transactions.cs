@@ -12,7 +12,7 @@ internal sealed partial class ConnectedGroup
         ArgumentNullException.ThrowIfNull(work);
         CallbackScope.Current?.OnTransaction(_client);
         return await RunTransactionAsync(
-                (transaction, token) => new CallbackScope(_client).RunAsync(work, transaction, token),
+                (transaction, token) => new CallbackScope(_client, transaction).RunAsync(work, token),
                 cancellationToken
             )
             .ConfigureAwait(false);
