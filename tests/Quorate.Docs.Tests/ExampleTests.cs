@@ -140,6 +140,7 @@ public sealed partial class ExampleTests : IDisposable
     {
         var builder = WebApplication.CreateBuilder([$"--ConnectionStrings:quorate={address}", $"--Quorate:data={_data.Path}"]);
         builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Environment.EnvironmentName = "Development"; // as with `dotnet run`, so that a member may run alone
         builder.Logging.ClearProviders();
         builder.Services.PostConfigure<QuorateOptions>(static options =>
             (options.ZooKeeper, options.SegmentBytes) = ("127.0.0.1:0", ClusterOptions.SmallSegmentBytes)
