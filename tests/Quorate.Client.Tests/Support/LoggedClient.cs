@@ -7,7 +7,15 @@ internal sealed class LoggedClient : IAsyncDisposable
 {
     private readonly FakeLogCollector _log = new();
 
-    public LoggedClient(string address) => Client = new(new() { ConnectionString = address, LoggerFactory = _log.CreateLoggerFactory() });
+    public LoggedClient(string address, QuorateStrictLevel strict = default) =>
+        Client = new(
+            new()
+            {
+                ConnectionString = address,
+                LoggerFactory = _log.CreateLoggerFactory(),
+                Strict = strict,
+            }
+        );
 
     public ConnectedClient Client { get; }
 
