@@ -21,6 +21,9 @@ public sealed class QuorateClientContext
     /// <summary>Gets the time of the fake clock of an in-memory cluster, or <see langword="null"/> if there is none.</summary>
     public DateTimeOffset? TestTime => _options.TestClock?.Now;
 
+    /// <summary>Gets whether the client belongs to an in-memory test cluster.</summary>
+    public bool IsInMemory => _options.TestClock is not null;
+
     /// <summary>Gets the messages of the problems that were reported and have not ended.</summary>
     public IReadOnlyList<string> Problems => [.. _problems.Values];
 

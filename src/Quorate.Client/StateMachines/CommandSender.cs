@@ -73,7 +73,10 @@ internal sealed class CommandSender(MachineCopy copy)
             state.Version > 0 ? state.Version : copy.Class.Version,
             copy.Store.Client.TestTime,
             copy.Class.Build
-        );
+        )
+        {
+            IsTest = copy.Store.Client.IsInMemory,
+        };
         record.Commands.AddRange(commands.Select(static command => command.Bytes));
         copy.Sent[id] = commands;
         return copy.Store.Log.AppendAsync(record.ToBytes());

@@ -9,10 +9,14 @@ namespace Quorate.Client.StateMachines;
 internal sealed class MachineClass
 {
     private const BindingFlags Methods = BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
+
+    /// <summary>A copy of release 0.4 would stop at a deeper command.</summary>
+    private const int MaxCommandDepth = 1000;
     private readonly Dictionary<Type, Handler> _handlers = [];
 
     public MachineClass(Type type)
     {
+        using var culture = InvariantCultureScope.Enter();
         Version = type.GetCustomAttribute<StateMachineVersionAttribute>()?.Version ?? 1;
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(Version);
         Build = type.Module.ModuleVersionId.GetHashCode();
@@ -23,7 +27,8 @@ internal sealed class MachineClass
             _handlers[candidates.Key] = CreateHandler(commands, candidates.Key, [.. candidates]);
         if (_handlers.Count == 0)
             throw new NotSupportedException($"{type} has no commands. Add a method whose parameter implements IStateMachineCommand.");
-        Commands = commands.AddChoices(new(typeof(IStateMachineCommand), null), _handlers.Keys, "command");
+        Commands = commands.AddChoices(new(typeof(IStateMachineCommand), null) { MaxDepth = MaxCommandDepth }, _handlers.Keys, "command");
+        Hazards = ClassHazards.Find(type, [.. state.Objects, .. commands.Objects]);
         (StateNames, CommandNames) = (MemberNames.ReadableBy(State, withValues: false), MemberNames.ReadableBy(Commands, withValues: true));
         Initial = State.Encode(Activator.CreateInstance(type));
         if (!Initial.Span.SequenceEqual(State.Encode(Activator.CreateInstance(type)).Span))
@@ -40,6 +45,8 @@ internal sealed class MachineClass
     public Codec State { get; }
 
     public Codec Commands { get; }
+
+    public List<Hazard> Hazards { get; }
 
     public ReadOnlyMemory<byte> Initial { get; }
 

@@ -15,11 +15,23 @@ internal enum Problem
 internal sealed class MachineProblems(MachineStore store) : IDisposable
 {
     private readonly SortedDictionary<Problem, (string Text, IDisposable Report)> _current = [];
+    private readonly HashSet<Hazard> _warned = [];
     private bool _isDisposed;
 
     public string? Summary { get; private set; }
 
     public void Warn(string text) => store.Client.LogWarning($"The {store} {text}");
+
+    public bool IsStrict => store.Client.Strict >= QuorateStrictLevel.V0_5;
+
+    /// <summary>Warns of a hazard once, or refuses a certain one under the strict level.</summary>
+    public void WarnOrRefuse(Hazard hazard)
+    {
+        if (hazard.IsCertain && IsStrict)
+            throw new QuorateStrictException($"The {store} {hazard.Text}");
+        if (_warned.Add(hazard))
+            Warn(hazard.Text);
+    }
 
     /// <summary>Reports a problem, or ends it if the text is null.</summary>
     public void Set(Problem kind, string? text, Exception? cause = null)

@@ -11,6 +11,10 @@ internal sealed record MachineRecord(Guid Id, int Version, DateTimeOffset? TestT
 {
     public const int MaxCommandBytes = 1 << 20;
 
+    /// <summary>Gets whether an in-memory cluster's client sent the commands, so that all copies encode and decode a small state after each.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsTest { get; init; }
+
     [JsonIgnore]
     public List<ReadOnlyMemory<byte>> Commands { get; } = [];
 

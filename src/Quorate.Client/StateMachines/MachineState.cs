@@ -8,6 +8,7 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
 {
     private const int MinTailBytes = 1 << 20;
     private const int MaxVerifiedBytes = 256 * 1024;
+    private const int MaxTestedBytes = 32 * 1024;
     private const int SlowUndoBytes = 64 * 1024;
     private const int UndosPerCheckpoint = 8;
 
@@ -18,12 +19,13 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
     private static bool s_isApplying;
 
     private readonly object _gate = new();
+    private readonly Action<Hazard> _onHazard = problems.WarnOrRefuse;
 
     /// <summary>The commands that have taken effect since <see cref="_base"/>.</summary>
     private readonly List<(MachineRecord Record, int Index)> _tail = [];
 
     /// <summary>The application's object, or null while it may contain part of a command.</summary>
-    private object? _object = type.State.Decode(start.Bytes.Span);
+    private object? _object = type.State.Decode(start.Bytes.Span, problems.WarnOrRefuse);
     private ReadOnlyMemory<byte> _base = start.Bytes;
     private int _repeats;
     private DateTimeOffset _time = start.Info.Time;
@@ -88,7 +90,8 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
         {
             if (_object is null)
                 return false;
-            result = query((TState)_object);
+            using (InvariantCultureScope.Enter())
+                result = query((TState)_object);
             if (!results.IsImmutable && results.Copy(result) is TResult copy)
                 result = copy;
             return true;
@@ -129,14 +132,24 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
 
     private void Apply(MachineRecord record, int index, PendingCommand? caller)
     {
-        object command = caller?.Decoded ?? type.Commands.Decode(record.Commands[index].Span)!;
+        object command = caller?.Decoded ?? type.Commands.Decode(record.Commands[index].Span, _onHazard)!;
         lock (_gate)
         {
             if (TryApply(command, ContextOf(record, index), caller))
-                _tail.Add((record, index));
+                Keep(record, index, caller);
             else
                 Undo(command);
         }
+    }
+
+    /// <summary>In a test, a command is followed by what a snapshot would do to the state later (state-machines.md §2).</summary>
+    private void Keep(MachineRecord record, int index, PendingCommand? caller)
+    {
+        _tail.Add((record, index));
+        if (!record.IsTest || _tail.Count > 1 || _base.Length > MaxTestedBytes)
+            return;
+        if (!TryRenewBase(isCheckpoint: false, out _, verifies: record.Commands[index].Length <= MaxTestedBytes) && problems.IsStrict)
+            caller?.Outcome = (null, new QuorateException($"The command was applied. {problems.Summary}"));
     }
 
     private bool TryApply(object command, StateMachineContext context, PendingCommand? caller)
@@ -196,7 +209,7 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
     }
 
     /// <summary>Continues with the decoded state, so that this copy equals one that loads the snapshot, even in the order of a set.</summary>
-    private bool TryRenewBase(bool isCheckpoint, out string? valueHash)
+    private bool TryRenewBase(bool isCheckpoint, out string? valueHash, bool verifies = false)
     {
         valueHash = null;
         try
@@ -207,7 +220,7 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
             object decoded = type.State.Decode(bytes.Span)!;
             if (isCheckpoint && sharesValues)
                 valueHash = type.State.HashByValue(decoded, expected);
-            if (isCheckpoint && bytes.Length + TailBytes <= MaxVerifiedBytes)
+            if ((isCheckpoint || verifies) && bytes.Length + TailBytes <= MaxVerifiedBytes)
                 VerifyRepeatable(bytes);
             lock (_gate)
                 _object = decoded;

@@ -23,6 +23,7 @@ internal sealed class OpenMachine<TState> : QuorateStateMachine<TState>, IDispos
     public OpenMachine(MachineStore store)
     {
         _copy = new(store, s_class ??= new(typeof(TState)));
+        _copy.Class.Hazards.ForEach(_copy.Problems.WarnOrRefuse);
         _sender = new(_copy);
         _roster = new(_copy, _sender);
         var follower = new LogFollower(_copy);

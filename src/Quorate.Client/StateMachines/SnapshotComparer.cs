@@ -74,6 +74,7 @@ internal sealed class SnapshotComparer(MachineCopy copy, CopyRoster roster)
             return false;
         try
         {
+            using var culture = InvariantCultureScope.Enter();
             var (codec, size) = (copy.Class.State, snapshot.Bytes.Length + 4096);
             object? theirs = codec.Decode(snapshot.Bytes.Span);
             if (stored.Version == copy.Class.Version && Checkpoint.HashOf(codec.Encode(theirs, size)) != stored.Hash)

@@ -137,6 +137,7 @@ public class CommandTests : MachineTest
     {
         await OpenAsync<Bank>();
         var bank = await OpenAsync<Counted>();
+        await bank.ExecuteAsync(new Deposit(new string('x', 40_000), 1)); // a smaller state is encoded after every command
         await Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => bank.ExecuteAsync(new Deposit("ada", 1))));
         await Assert.ThrowsAsync<KeyNotFoundException>(() =>
             Task.WhenAll(Enumerable.Range(0, 100).Select(_ => bank.ExecuteAsync(new Transfer("ada", "unknown", 1))))

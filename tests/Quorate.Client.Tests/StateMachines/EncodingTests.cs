@@ -80,17 +80,37 @@ public class EncodingTests
     }
 
     [Fact]
-    public void Objects_are_nested_at_most_1000_levels_deep()
+    public void A_state_has_any_depth_and_a_command_at_most_1000_levels()
     {
-        var chain = Enumerable.Range(1, 999).Aggregate(new Node(), (next, _) => new Node { Next = next });
-        Assert.NotNull(Copy(chain).Next);
-        Assert.Throws<NotSupportedException>(() => Copy(new Node { Next = chain }));
+        Assert.NotNull(Copy(ChainOf(100_000)).Next);
+        var linking = new MachineClass(typeof(Linking));
+        linking.Encode(new Link(ChainOf(998)));
+        Assert.Throws<NotSupportedException>(() => linking.Encode(new Link(ChainOf(999))));
+
+        static Node ChainOf(int length) => Enumerable.Range(1, length - 1).Aggregate(new Node(), (next, _) => new Node { Next = next });
+    }
+
+    [Fact]
+    public void Rectangular_arrays_and_ordered_dictionaries_are_stored_and_add_no_type_tag()
+    {
+        char[,] board =
+        {
+            { 'a', 'b', 'c' },
+            { 'd', 'e', 'f' },
+        };
+        Assert.Equal("""[2,3,"a","b","c","d","e","f"]""", Encoding.UTF8.GetString(CodecOf(typeof(char[,])).Encode(board).Span));
+        Assert.Equal(board, Copy(board));
+        Assert.Equal(3, Copy(new int[0, 3]).GetLength(1));
+        Assert.Equal(1, Copy(new OrderedDictionary<string, int>(StringComparer.OrdinalIgnoreCase) { ["b"] = 0, ["a"] = 0 }).IndexOf("A"));
+        Assert.DoesNotContain("Ordered", MemberNames.ReadableBy(CodecOf(typeof(IDictionary<int, int>)), withValues: false));
     }
 
     [Fact]
     public void A_stored_field_is_dropped_only_if_it_is_empty()
     {
-        Assert.Equal(new Renamed(1), CodecOf(typeof(Renamed)).Decode("""{"a":null,"b":0,"old":1}"""u8));
+        Assert.Equal(new Renamed(1), CodecOf(typeof(Renamed)).Decode("""{"a":null,"b":0,"c":[],"d":[{"$":"Ordinal"}],"old":1}"""u8));
+        Assert.Throws<JsonException>(() => CodecOf(typeof(Renamed)).Decode("""{"d":[{"$":"Ordinal"},"x"],"old":1}"""u8));
+        Assert.Throws<JsonException>(() => CodecOf(typeof(Renamed)).Decode("""{"c":[]}"""u8));
         Assert.Contains("no field \"b\"", Assert.Throws<JsonException>(() => CodecOf(typeof(Renamed)).Decode("""{"b":2}"""u8)).Message);
     }
 
@@ -118,7 +138,6 @@ public class EncodingTests
     [InlineData(typeof(Holding<ConcurrentDictionary<string, int>>), "field \"value\"")]
     [InlineData(typeof(Holding<List<object>>), "System.Object")]
     [InlineData(typeof(Holding<Action>), "WaitUntilAsync")]
-    [InlineData(typeof(Holding<Node[,]>), "field \"value\"")]
     [InlineData(typeof(Holding<QuorateClient>), "field \"value\"")]
     [InlineData(typeof(Node), "has no commands")]
     [InlineData(typeof(Numbered), "Two new instances")]
@@ -166,6 +185,15 @@ public class EncodingTests
         public Status? Status { get; init; }
         public Shape? Shape { get; init; }
         public Node? Next { get; set; }
+    }
+
+    private sealed record Link(Node First) : IStateMachineCommand;
+
+    private sealed class Linking
+    {
+        public Node? First { get; private set; }
+
+        public void Apply(Link link) => First = link.First;
     }
 
     private sealed class Descending : IComparer<int>

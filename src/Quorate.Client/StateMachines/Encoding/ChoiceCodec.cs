@@ -31,19 +31,27 @@ internal sealed class ChoiceCodec : Codec
         }
         graph.Json.WriteStartObject();
         graph.Json.WritePropertyName(tag);
-        graph.Write(_byTag[tag], value);
-        graph.Json.WriteEndObject();
+        graph.Open(new(this, value, _byTag[tag]));
     }
 
-    public override object? Read(GraphReader graph, ref Utf8JsonReader json)
+    public override (Codec, object?)? WriteNext(Utf8JsonWriter json, ref Frame frame)
     {
-        if (TryReadTag(ref json) is not { } tag)
-            return graph.Read(_usual ?? throw new JsonException($"The stored value is not a {Type}."), ref json);
-        object? value = graph.ReadNext(
-            _byTag.GetValueOrDefault(tag) ?? throw new JsonException($"The type {tag[1..]} is unknown."),
-            ref json
-        );
-        json.Read();
-        return value;
+        if (++frame.Index == 0)
+            return ((Codec)frame.State!, frame.Value);
+        json.WriteEndObject();
+        return null;
     }
+
+    public override object? Read(GraphReader graph, ref Utf8JsonReader json) =>
+        TryReadTag(ref json) is { } tag
+            ? graph.Open(new(this, null, _byTag.GetValueOrDefault(tag) ?? throw new JsonException($"The type {tag[1..]} is unknown.")))
+            : graph.Read(_usual ?? throw new JsonException($"The stored value is not a {Type}."), ref json);
+
+    public override Codec? ReadNext(GraphReader graph, ref Utf8JsonReader json, ref Frame frame)
+    {
+        json.Read();
+        return ++frame.Index == 0 ? (Codec)frame.State! : null;
+    }
+
+    public override void Accept(GraphReader graph, ref Frame frame, object? part) => frame.Value = part;
 }

@@ -1,13 +1,14 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using System.Text.Json;
 
 namespace Quorate.Client.StateMachines;
 
 /// <summary>Converts the values of one declared type to JSON and back, without loss (state-machines.md §2).</summary>
+/// <remarks>A value with parts opens a frame, and is then asked for one part at a time, so that a deep graph needs no recursion.</remarks>
 internal abstract class Codec(Type type)
 {
     public const string UsesReflection = "A state machine finds its commands and fields by reflection.";
-    public const int MaxDepth = 1000;
     private const int MaxScratchBytes = 64 * 1024;
 
     /// <summary>The JSON writer requests 4 KiB even for a small command, so the buffer is reused.</summary>
@@ -15,6 +16,9 @@ internal abstract class Codec(Type type)
     private static ArrayBufferWriter<byte>? s_scratch;
 
     public Type Type { get; } = type;
+
+    /// <summary>Gets the deepest nesting that <see cref="Encode(object?, int)"/> accepts.</summary>
+    public int MaxDepth { get; init; } = int.MaxValue;
 
     /// <summary>Gets whether nothing that a value refers to can change, so that it needs no copy.</summary>
     public bool IsImmutable { get; protected set; }
@@ -28,9 +32,11 @@ internal abstract class Codec(Type type)
     /// <summary>Gets the fields and type tags that a value can have, and its named values, which have no codec.</summary>
     public virtual IEnumerable<(string Name, Codec? Codec)> Members => [];
 
-    public static Utf8JsonReader Read(ReadOnlySpan<byte> bytes) => new(bytes, new JsonReaderOptions { MaxDepth = MaxDepth });
+    public static Utf8JsonReader Read(ReadOnlySpan<byte> bytes) => new(bytes, new JsonReaderOptions { MaxDepth = int.MaxValue });
 
-    /// <summary>Determines whether the current value can be dropped by a class that does not have its field.</summary>
+    public static Type? DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : null;
+
+    /// <summary>Determines whether the current value can be dropped by a class of any release that does not have its field.</summary>
     public static bool IsEmpty(in Utf8JsonReader json) =>
         json.TokenType is JsonTokenType.Null or JsonTokenType.False || json.ValueSpan.SequenceEqual("0"u8);
 
@@ -44,10 +50,11 @@ internal abstract class Codec(Type type)
     {
         (var bytes, s_scratch) = (s_scratch?.Capacity >= expectedBytes ? s_scratch : new(expectedBytes), null);
         bytes.ResetWrittenCount();
-        using (var json = new Utf8JsonWriter(bytes, new() { SkipValidation = true, MaxDepth = MaxDepth }))
+        using (InvariantCultureScope.Enter()) // a query's lazy result reads the state now
+        using (var json = new Utf8JsonWriter(bytes, new() { SkipValidation = true, MaxDepth = int.MaxValue }))
         {
-            var graph = new GraphWriter(json, repeatsValues);
-            graph.Write(this, value);
+            var graph = new GraphWriter(json, repeatsValues, MaxDepth);
+            graph.WriteAll(this, value);
             sharesValues = graph.SharesValues;
         }
         if (bytes.Capacity > MaxScratchBytes)
@@ -56,21 +63,44 @@ internal abstract class Codec(Type type)
         return bytes.WrittenSpan.ToArray();
     }
 
-    public object? Decode(ReadOnlySpan<byte> bytes)
+    /// <param name="bytes">The encoded value.</param>
+    /// <param name="onHazard">Receives each way in which the result differs from the stored value, because a type has changed.</param>
+    public object? Decode(ReadOnlySpan<byte> bytes, Action<Hazard>? onHazard = null)
     {
         var json = Read(bytes);
         var graph = new GraphReader();
-        object? value = graph.ReadNext(this, ref json);
-        graph.Complete();
+        object? value = graph.ReadAll(this, ref json);
+        foreach (string loss in graph.Losses)
+            onHazard?.Invoke(new(loss, IsCertain: true));
         return value;
     }
 
     public object? Copy(object? value) => IsImmutable ? value : Decode(Encode(value).Span);
 
+    /// <summary>Writes a value, or writes its first token and opens a frame.</summary>
     public abstract void Write(GraphWriter graph, object value);
 
-    /// <summary>Reads the value that begins with the current token, and stops at its last token.</summary>
+    /// <summary>Returns the next part of an open value, or writes its last token and returns null.</summary>
+    public virtual (Codec Codec, object? Value)? WriteNext(Utf8JsonWriter json, ref Frame frame) => null;
+
+    /// <summary>Reads the value that begins with the current token up to its last token, or returns <see cref="GraphReader.Open"/>.</summary>
     public abstract object? Read(GraphReader graph, ref Utf8JsonReader json);
+
+    /// <summary>Moves to the next part of an open value and returns its codec, or completes the frame's value and returns null.</summary>
+    public virtual Codec? ReadNext(GraphReader graph, ref Utf8JsonReader json, ref Frame frame) => null;
+
+    /// <summary>Takes the part that <see cref="ReadNext"/> has found.</summary>
+    public virtual void Accept(GraphReader graph, ref Frame frame, object? part) { }
+
+    /// <summary>Names the field that is being read, if the value has fields.</summary>
+    public virtual string? PlaceOf(in Frame frame) => null;
+
+    /// <summary>Determines whether a stored null would become zero. Null is also the encoding of a default immutable array.</summary>
+    protected static bool CannotBeNull(Type type) =>
+        type.IsValueType
+        && DefinitionOf(type) is var definition
+        && definition != typeof(Nullable<>)
+        && definition != typeof(ImmutableArray<>);
 
     /// <summary>Moves to the name in <c>{"$name": value}</c> and returns it, or returns null for any other value.</summary>
     protected static string? TryReadTag(ref Utf8JsonReader json)
@@ -89,87 +119,8 @@ internal abstract class Codec(Type type)
     }
 }
 
-/// <summary>Writes one graph of objects.</summary>
-internal sealed class GraphWriter(Utf8JsonWriter json, bool repeatsValues)
+/// <summary>The progress in a value whose parts are being written or read. Its codec decides what the numbers and the state mean.</summary>
+internal record struct Frame(Codec Codec, object? Value, object? State = null, long Offset = 0)
 {
-    /// <summary>Most commands are a single object, which needs no dictionary.</summary>
-    private (object? Value, long Offset) _first;
-    private Dictionary<object, long>? _offsets;
-
-    public Utf8JsonWriter Json => json;
-
-    /// <summary>Gets whether an immutable record was written as an offset.</summary>
-    public bool SharesValues { get; private set; }
-
-    public void Write(Codec codec, object? value)
-    {
-        if (value is null)
-            json.WriteNullValue();
-        else if (
-            codec.HasIdentity
-            && (value == _first.Value ? _first.Offset : _offsets?.GetValueOrDefault(value)) is > 0 and var offset
-            && !(repeatsValues && codec.IsValue)
-        )
-        {
-            json.WriteNumberValue(offset);
-            SharesValues |= codec.IsValue;
-        }
-        else if (json.CurrentDepth < Codec.MaxDepth)
-            codec.Write(this, value);
-        else
-            throw new NotSupportedException($"A {codec.Type} is nested more than {Codec.MaxDepth} levels deep. Refer to objects by key.");
-    }
-
-    /// <summary>Records an object whose first token was just written. Whether empty arrays are shared depends on the runtime.</summary>
-    public void Remember(object value)
-    {
-        if (value is ValueType or Array { Length: 0 })
-            return;
-        long offset = json.BytesCommitted + json.BytesPending;
-        if (_first.Value is null)
-            _first = (value, offset);
-        else
-            (_offsets ??= new(ReferenceEqualityComparer.Instance))[value] = offset;
-    }
-}
-
-/// <summary>Reads one graph of objects.</summary>
-internal sealed class GraphReader
-{
-    private (object? Value, long Offset) _first;
-    private Dictionary<long, object>? _objects;
-    private List<Action>? _deferred;
-
-    public object? ReadNext(Codec codec, ref Utf8JsonReader json)
-    {
-        json.Read();
-        return Read(codec, ref json);
-    }
-
-    public object? Read(Codec codec, ref Utf8JsonReader json) =>
-        json.TokenType switch
-        {
-            JsonTokenType.Null => null,
-            JsonTokenType.Number when codec.HasIdentity => Find(json.GetInt64())
-                ?? throw new JsonException($"The stored value is not a {codec.Type}, or is an array that its own items refer to."),
-            _ => codec.Read(this, ref json),
-        };
-
-    public object Remember(long offset, object value)
-    {
-        if (value is ValueType)
-            return value;
-        if (_first.Value is null)
-            _first = (value, offset);
-        else
-            (_objects ??= [])[offset] = value;
-        return value;
-    }
-
-    /// <summary>Delays filling a collection until its keys are complete, because a key can be part of a cycle.</summary>
-    public void Defer(Action fill) => (_deferred ??= []).Add(fill);
-
-    public void Complete() => _deferred?.ForEach(static fill => fill());
-
-    private object? Find(long offset) => offset == _first.Offset ? _first.Value : _objects?.GetValueOrDefault(offset);
+    public int Index { get; set; } = -1;
 }

@@ -26,7 +26,13 @@ internal sealed class Codecs(Assembly home, bool acceptsViews)
         typeof(SortedList<,>),
     ];
 
+    /// <summary>.NET 8 lacks this type. It stands for no interface, because copies of release 0.4 must list the same type tags.</summary>
+    private static readonly Type? s_ordered = Type.GetType("System.Collections.Generic.OrderedDictionary`2, System.Collections");
+
     private readonly Dictionary<Type, Codec> _created = [];
+
+    /// <summary>Gets the codecs of all classes and structs so far.</summary>
+    public List<ObjectCodec> Objects { get; } = [];
 
     public Codec Get(Type type, string place)
     {
@@ -45,24 +51,27 @@ internal sealed class Codecs(Assembly home, bool acceptsViews)
         return codec;
     }
 
-    private static Type? DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : null;
-
     /// <summary>The fields of such a type differ between releases of .NET, or refer to resources of one process.</summary>
-    private static bool IsOpaque(Type type) =>
+    public static bool IsOpaque(Type type) =>
         type.Assembly == typeof(QuorateClient).Assembly
         || type.Namespace?.Split('.')[0] is "System" or "Microsoft"
             && !type.IsAssignableTo(typeof(ITuple))
-            && DefinitionOf(type) != typeof(KeyValuePair<,>);
+            && Codec.DefinitionOf(type) != typeof(KeyValuePair<,>);
 
     private Codec? FindCollection(Type type, string place)
     {
+        if (type.IsVariableBoundArray)
+            return new RectangularArrayCodec(type, Get(type.GetElementType()!, place));
         var arguments = type.IsSZArray ? [type.GetElementType()!] : type.GenericTypeArguments;
-        if (type.IsSZArray || s_collections.Contains(DefinitionOf(type)))
+        if (
+            type.IsSZArray
+            || (Codec.DefinitionOf(type) is { } definition && (definition == s_ordered || s_collections.Contains(definition)))
+        )
         {
             var item = arguments is [var only] ? only : typeof(KeyValuePair<,>).MakeGenericType(arguments);
             return (Codec?)Activator.CreateInstance(typeof(CollectionCodec<>).MakeGenericType(item), type, Get(item, place), acceptsViews);
         }
-        if (DefinitionOf(type) == typeof(PriorityQueue<,>))
+        if (Codec.DefinitionOf(type) == typeof(PriorityQueue<,>))
         {
             var items = Get(typeof(ValueTuple<,>).MakeGenericType(arguments), place);
             return (Codec?)Activator.CreateInstance(typeof(PriorityQueueCodec<,>).MakeGenericType(arguments), type, items);
@@ -88,6 +97,8 @@ internal sealed class Codecs(Assembly home, bool acceptsViews)
         var exact = type.IsAbstract ? null : new ObjectCodec(type);
         Type[] derived = isExact ? [] : [.. DerivedFrom(type)];
         var codec = _created[type] = exact is not null && derived is [] ? exact : new ChoiceCodec(type, exact);
+        if (exact is not null)
+            Objects.Add(exact);
         exact?.FindFields(this);
         return codec is ChoiceCodec choice ? AddChoices(choice, derived, place) : codec;
     }

@@ -32,26 +32,46 @@ internal class CollectionCodec<T>(Type type, Codec items, bool acceptsViews) : C
             graph.Json.WriteString("$", comparer);
             graph.Json.WriteEndObject();
         }
-        foreach (var item in ItemsOf(value))
-            graph.Write(items, item);
-        graph.Json.WriteEndArray();
+        graph.Open(new(this, value, ItemsOf(value).GetEnumerator()));
     }
 
+    public override (Codec, object?)? WriteNext(Utf8JsonWriter json, ref Frame frame)
+    {
+        var rest = (IEnumerator<T>)frame.State!;
+        if (rest.MoveNext())
+            return (items, rest.Current);
+        rest.Dispose();
+        json.WriteEndArray();
+        return null;
+    }
+
+    /// <summary>An array or an immutable collection is created after its items. Any other is created first, so that they can refer to it.</summary>
     public override object Read(GraphReader graph, ref Utf8JsonReader json)
     {
         Expect(JsonTokenType.StartArray, json);
         long offset = json.BytesConsumed;
-        if (Type.IsArray)
-            return graph.Remember(offset, ReadItems(graph, ref json, []).ToArray());
-        if (Type == typeof(ImmutableArray<T>))
-            return ReadItems(graph, ref json, []).ToImmutableArray();
-        if (Type == typeof(ImmutableList<T>))
-            return graph.Remember(offset, ReadItems(graph, ref json, []).ToImmutableList());
-        object collection = graph.Remember(offset, Create(ref json));
-        var read = ReadItems(graph, ref json, collection as List<T> ?? []);
-        if (read != collection)
-            graph.Defer(() => read.ForEach(item => Add(collection, item)));
-        return collection;
+        bool isFixed = Type.IsArray || Type == typeof(ImmutableArray<T>) || Type == typeof(ImmutableList<T>);
+        object? collection = isFixed ? null : graph.Remember(offset, Create(ref json));
+        return graph.Open(new(this, collection, collection as List<T> ?? [], offset));
+    }
+
+    public override Codec? ReadNext(GraphReader graph, ref Utf8JsonReader json, ref Frame frame)
+    {
+        if (json.Read() && json.TokenType != JsonTokenType.EndArray)
+            return items;
+        var read = (List<T>)frame.State!;
+        if (frame.Value is null)
+            frame.Value = graph.Remember(frame.Offset, Freeze(read));
+        else if (frame.Value != read)
+            FillLater(graph, frame.Value, read);
+        return null;
+    }
+
+    public override void Accept(GraphReader graph, ref Frame frame, object? part)
+    {
+        if (part is null && CannotBeNull(typeof(T)))
+            graph.ReportNull(graph.Place);
+        ((List<T>)frame.State!).Add(part is null ? default! : (T)part);
     }
 
     protected virtual IEnumerable<T> ItemsOf(object collection) =>
@@ -81,11 +101,22 @@ internal class CollectionCodec<T>(Type type, Codec items, bool acceptsViews) : C
         return collection;
     }
 
-    private List<T> ReadItems(GraphReader graph, ref Utf8JsonReader json, List<T> into)
+    private object Freeze(List<T> read) =>
+        Type.IsArray ? read.ToArray()
+        : Type.IsValueType ? read.ToImmutableArray()
+        : read.ToImmutableList();
+
+    private void FillLater(GraphReader graph, object collection, List<T> read)
     {
-        while (json.Read() && json.TokenType != JsonTokenType.EndArray)
-            into.Add(graph.Read(items, ref json) is { } item ? (T)item : default!);
-        return into;
+        string place = graph.Place;
+        graph.Defer(() =>
+        {
+            read.ForEach(item => Add(collection, item));
+            if (collection is ISet<T> set && set.Count < read.Count)
+                graph.Report(
+                    $"loses stored items of {place} that are equal to others. Use a list, or remove those items with a command first."
+                );
+        });
     }
 }
 
