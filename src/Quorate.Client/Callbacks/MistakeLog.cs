@@ -13,7 +13,8 @@ internal enum Mistake
     NestedAcquisition,
     ProducerOptions,
     CrossedNames,
-    UnrelatedType,
+    MissingProperty,
+    DroppedProperty,
     PositionPastEnd,
     OlderItems,
 }
@@ -56,6 +57,11 @@ internal sealed class MistakeLog(ClientLog log, QuorateStrictLevel strict)
             throw new QuorateStrictException(describe(rows));
         WarnOnce(mistake, rows, describe);
     }
+
+    /// <summary>Determines whether <see cref="WarnOrRefuse"/> would do anything, so that a costly check can be skipped.</summary>
+    public bool WouldReport(Mistake mistake, DataRows rows) =>
+        IsStrict
+        || (Volatile.Read(ref _counts[(int)mistake]) < MaxWarnings && !_reported.ContainsKey((mistake, rows.Client.Group.Name, rows.Name)));
 
     public void WarnOfContention(string text)
     {

@@ -92,8 +92,23 @@ internal sealed class ConnectedGossipMap<TKey, TValue>(GossipRows rows, KeyForma
             yield return rows.SeenOf<TValue, TKey>(key, siblings);
     }
 
-    public override Task PutAsync(TKey key, TValue value, Seen<TValue>? over = null, CancellationToken cancellationToken = default) =>
-        rows.ChangeAsync(keys.BytesOf(key), rows.Primitive.Values.BytesOf(value), over?.Dots, cancellationToken);
+    public override Task PutAsync(TKey key, TValue value, Seen<TValue>? over = null, CancellationToken cancellationToken = default)
+    {
+        var values = rows.Primitive.Values;
+        var (stored, written) = (keys.BytesOf(key), values.BytesOf(value));
+        return values.MayDropProperties<TValue, TKey>(rows.Primitive, key) ? CheckAndWriteAsync() : WriteAsync();
+
+        Task WriteAsync() => rows.ChangeAsync(stored, written, over?.Dots, cancellationToken);
+
+        async Task<IReadOnlyList<byte[]>> ReadAsync() =>
+            rows.SeenOf<byte[], TKey>(key, await rows.ReadAsync(stored, cancellationToken).ConfigureAwait(false))?.Values ?? [];
+
+        async Task CheckAndWriteAsync()
+        {
+            await values.CheckOverwriteAsync<TValue, TKey>(rows.Primitive, "key", key, ReadAsync).ConfigureAwait(false);
+            await WriteAsync().ConfigureAwait(false);
+        }
+    }
 
     public override Task RemoveAsync(TKey key, Seen<TValue>? over = null, CancellationToken cancellationToken = default) =>
         rows.ChangeAsync(keys.BytesOf(key), null, over?.Dots, cancellationToken);

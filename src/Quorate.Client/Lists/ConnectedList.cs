@@ -26,7 +26,10 @@ internal sealed class ConnectedList<T>(DataRows rows) : QuorateList<T>
 
     public override async Task SetAsync(long index, T item, CancellationToken cancellationToken = default)
     {
-        if (!await SendAsync(WithItem(Begin(index), item), ListOperation.Set, "set", cancellationToken).ConfigureAwait(false))
+        var call = WithItem(Begin(index), item);
+        if (rows.Values.MayDropProperties<T, long>(rows, index))
+            await CheckStoredAsync(index, cancellationToken).ConfigureAwait(false);
+        if (!await SendAsync(call, ListOperation.Set, "set", cancellationToken).ConfigureAwait(false))
             throw OutOfRange(index);
     }
 
@@ -98,6 +101,11 @@ internal sealed class ConnectedList<T>(DataRows rows) : QuorateList<T>
             items.Add(rows.Values.Read<T, long>(r.Sized(), rows, "index", index + items.Count));
         return r.Ok ? (length, revision) : throw rows.Unreadable();
     }
+
+    private Task CheckStoredAsync(long index, CancellationToken cancellationToken) =>
+        rows.Values.CheckOverwriteAsync<T, long>(rows, "index", index, () =>
+            new ConnectedList<byte[]>(rows).GetRangeAsync(index, 1, cancellationToken)
+        );
 
     private DataCall Begin(long index)
     {

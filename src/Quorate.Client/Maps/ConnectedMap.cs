@@ -229,6 +229,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     public async Task<long> SetAsync(TKey key, TValue value, long ttl, CancellationToken cancellationToken)
     {
         var call = Begin(key, value, DataCondition.Always, 0, ttl);
+        await CheckOverwriteAsync(key, cancellationToken).ConfigureAwait(false);
         await rows.ChangeAsync(call, "set", cancellationToken).ConfigureAwait(false);
         return EndWrite(call);
     }
@@ -245,6 +246,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     )
     {
         var call = Begin(key, value, condition, version, ttl);
+        if (condition != DataCondition.IsAbsent)
+            await CheckOverwriteAsync(key, cancellationToken).ConfigureAwait(false);
         if (await rows.ChangeAsync(call, verb, cancellationToken).ConfigureAwait(false))
             return EndWrite(call);
         call.Recycle();
@@ -281,6 +284,18 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         call.Recycle();
         return done;
     }
+
+    /// <inheritdoc cref="ValueFormat.CheckOverwriteAsync"/>
+    public Task CheckOverwriteAsync(TKey key, CancellationToken cancellationToken) =>
+        rows.Values.MayDropProperties<TValue, TKey>(rows, key) ? CheckStoredAsync(key, cancellationToken) : Task.CompletedTask;
+
+    private Task CheckStoredAsync(TKey key, CancellationToken cancellationToken) =>
+        rows.Values.CheckOverwriteAsync<TValue, TKey>(rows, "key", key, async () =>
+            await new ConnectedMap<TKey, byte[]>(client, rows, keys, range).GetAsync(key, cancellationToken).ConfigureAwait(false)
+                is { } stored
+                ? [stored.Value]
+                : []
+        );
 
     /// <summary>Prepares a call that writes an entry.</summary>
     public DataCall Begin(TKey key, TValue value, DataCondition condition, long version, long ttl)

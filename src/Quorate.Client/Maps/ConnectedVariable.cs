@@ -45,12 +45,15 @@ internal sealed class ConnectedVariable<T>(QuorateMap<string, T> map) : QuorateV
         byte[] wanted = rows.Values.BytesOf(expected);
         return await SingleRow.SetIfAsync(rows, Matches, rows.Values.BytesOf(value), cancellationToken).ConfigureAwait(false);
 
-        bool Matches(byte[]? stored) =>
-            stored is not null
-            && (
-                stored.AsSpan().SequenceEqual(wanted)
-                || EqualityComparer<T>.Default.Equals(rows.Values.Read<T>(stored, rows).Value, expected)
-            );
+        bool Matches(byte[]? stored)
+        {
+            if (stored is null || stored.AsSpan().SequenceEqual(wanted))
+                return stored is not null;
+            if (!EqualityComparer<T>.Default.Equals(rows.Values.Read<T>(stored, rows).Value, expected))
+                return false;
+            rows.Values.CheckOverwrite<T, string>(stored, rows, "key", "");
+            return true;
+        }
     }
 
     public override Task<long?> TryUpdateAsync(T value, long version, CancellationToken cancellationToken = default) =>

@@ -24,6 +24,7 @@ internal readonly struct MapUpdate<TKey, TValue>(
             return await UpdateInTurnAsync(running.Overlaps, null, cancellationToken).ConfigureAwait(false);
         var entry = await map.GetAsync(key, cancellationToken).ConfigureAwait(false);
         var value = Compute(entry);
+        await map.CheckOverwriteAsync(key, cancellationToken).ConfigureAwait(false);
         var call = Begin(value, entry?.Version);
         long sentAt = BootClock.Micros();
         return await map.Rows.ChangeAsync(call, "update", cancellationToken).ConfigureAwait(false)
@@ -45,6 +46,7 @@ internal readonly struct MapUpdate<TKey, TValue>(
                 : await turn.BeginAsync(overlaps, _generation, cancellationToken).ConfigureAwait(false);
             var view = refusal is not null || turn.IsReserved ? map.AfterCommand : map;
             var (value, read) = await ComputeAsync(view, carried, cancellationToken).ConfigureAwait(false);
+            await view.CheckOverwriteAsync(key, cancellationToken).ConfigureAwait(false);
             if (turn.Ticket is null)
                 return await RaceAsync(turn, value, read, cancellationToken).ConfigureAwait(false);
             var call = Begin(value, read);
@@ -72,6 +74,7 @@ internal readonly struct MapUpdate<TKey, TValue>(
             var current = map.ReadCurrentEntry(call, key);
             call.Recycle();
             (value, read) = (Compute(current), current?.Version);
+            await map.CheckOverwriteAsync(key, token).ConfigureAwait(false);
         }
     }
 

@@ -41,8 +41,8 @@ internal sealed partial class ConnectedTransaction
         if (writes && _refused is { } view)
             throw view.FenceLost();
         if (writes)
-            foreach (var removal in _itemRemovals)
-                await removal(cancellationToken).ConfigureAwait(false);
+            foreach (var step in _beforeCommit)
+                await step(cancellationToken).ConfigureAwait(false);
         await PlaceAsync(cancellationToken).ConfigureAwait(false);
         contention.OnCommitting();
         while (await TryCommitAsync(writes, cancellationToken).ConfigureAwait(false) is not AnswerCode.Done and var code)

@@ -17,8 +17,8 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     /// <summary>One view for each fence that was used in each slot, and a row that was read or written through it.</summary>
     private readonly List<(DataRows View, TransactedRow Row)> _fences = [];
 
-    /// <summary>For each removed item of a set or multimap, the search for its older encodings, which runs before the commit.</summary>
-    private readonly List<Func<CancellationToken, Task>> _itemRemovals = [];
+    /// <summary>The searches for older encodings of removed items, and the checks for dropped properties.</summary>
+    private readonly List<Func<CancellationToken, Task>> _beforeCommit = [];
 
     /// <summary>The generation of the cluster in which the work began. Its reads mean nothing in a later one.</summary>
     private readonly int _generation = client.Identity.Generation;
@@ -242,7 +242,12 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
             ?? throw new ArgumentOutOfRangeException(nameof(key), key, $"The key is outside the range of this view of {mine.Rows}.");
         byte[] written = client.Values.BytesOf(value);
         client.Registrations.OnWriting(mine.Rows, bytes, ttlMillis);
-        Change(mine.Rows, bytes, row => row.Set(mine.Rows, written, mine.Family, ttlMillis));
+        Change(mine.Rows, bytes, row =>
+        {
+            row.Set(mine.Rows, written, mine.Family, ttlMillis);
+            if (client.Values.MayDropProperties<TValue, TKey>(mine.Rows, key))
+                _beforeCommit.Add(token => mine.CheckOverwriteAsync(key, token));
+        });
     }
 
     private async Task<long> SumAsync(DataRows rows, byte[] key, CancellationToken cancellationToken)
@@ -270,7 +275,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         {
             row.Remove(rows);
             if (items.HasOlderEncodings)
-                _itemRemovals.Add(token => RemoveOlderAsync(items, rows, range, key, row, token));
+                _beforeCommit.Add(token => RemoveOlderAsync(items, rows, range, key, row, token));
         });
 
     /// <summary>Also removes the older encodings of an item that the transaction removes, if today's encoding is not stored.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Quorate.Client;
@@ -13,7 +14,7 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
 {
     private static readonly JsonDifference s_unordered = new(isOrdered: false);
     private static readonly JsonDifference s_ordered = new(isOrdered: true);
-    private static readonly JsonReaderOptions s_anySyntax = new()
+    public static readonly JsonReaderOptions AnySyntax = new()
     {
         AllowTrailingCommas = true,
         CommentHandling = JsonCommentHandling.Skip,
@@ -21,6 +22,7 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
     };
     private readonly JsonContracts _contracts = new(options);
     private readonly JsonCodec _codec = new(options);
+    private readonly bool _writesNulls = options.DefaultIgnoreCondition == JsonIgnoreCondition.Never;
     private readonly ConcurrentDictionary<Type, object> _types = new();
 
     /// <exception cref="NotSupportedException">The value would not be read back as it is.</exception>
@@ -53,6 +55,10 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
             );
         }
     }
+
+    /// <summary>Describes a null in a non-nullable property of a value that was just written, or returns null.</summary>
+    public string? FindMissing<T>(ReadOnlySpan<byte> written) =>
+        _writesNulls && written.IndexOf("null"u8) < 0 ? null : ShapeCheck.Run(written, TypeOf<T>().Shape).Missing;
 
     /// <summary>Writes an item of a set. It keeps the bytes of earlier releases whenever those hold all of it.</summary>
     public void WriteItem<T>(T item, ByteWriter into)
@@ -92,12 +98,12 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
 
     public T Read<T>(ReadOnlySpan<byte> json) => Read(json, TypeOf<T>(), out _);
 
-    /// <summary>Reads a value, and determines whether it was stored as an unrelated type.</summary>
-    public T Read<T>(ReadOnlySpan<byte> json, out bool isUnrelated)
+    /// <summary>Reads a value, and determines how it differs from the type.</summary>
+    public T Read<T>(ReadOnlySpan<byte> json, out ShapeDifference difference)
     {
         var type = TypeOf<T>();
-        var value = Read(json, type, out _);
-        isUnrelated = type.Shape?.IsUnrelated(json) == true;
+        var value = Read(json, type, out bool isComplete);
+        difference = ShapeCheck.Run(json, isComplete ? type.Shape : type.PlainShape);
         return value;
     }
 
@@ -108,7 +114,7 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
     public static List<string> PropertyNamesOf(ReadOnlySpan<byte> json)
     {
         var names = new List<string>();
-        var reader = new Utf8JsonReader(json, s_anySyntax);
+        var reader = new Utf8JsonReader(json, AnySyntax);
         while (reader.Read())
             if (reader.TokenType == JsonTokenType.PropertyName)
                 names.Add(Encoding.UTF8.GetString(reader.ValueSpan));
@@ -217,6 +223,9 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
             complete.Kind == JsonTypeInfoKind.None && typeof(T) != typeof(object) && Nullable.GetUnderlyingType(typeof(T)) is null;
 
         public JsonShape? Shape { get; } = JsonShape.Of(complete);
+
+        /// <summary>Gets the shape under which a value is read if the complete contract fails.</summary>
+        public JsonShape? PlainShape => field ??= JsonShape.Of(plain);
 
         public bool IsPlain { get; } = ValueInspection.IsPlain(typeof(T), complete.Options);
 

@@ -7,6 +7,8 @@ internal sealed class ValueFormat(QuorateClientOptions options)
 {
     private readonly QuorateSerializer? _custom = options.Serializer;
     private readonly JsonValues? _json = options.Serializer is null ? new(options.Json, options.AllowLossyValues) : null;
+    private readonly LossyReads _lossyReads = new();
+    private readonly bool _isStrict = options.Strict >= QuorateStrictLevel.V0_5;
 
     public bool IsJson => _json is not null;
 
@@ -16,6 +18,7 @@ internal sealed class ValueFormat(QuorateClientOptions options)
     /// <summary>Serializes a value. <paramref name="isItem"/> means that the bytes are its identity, as in a set.</summary>
     public void Write<T>(T value, ByteWriter into, bool isItem = false)
     {
+        int start = into.Length;
         if (typeof(T) == typeof(byte[]))
             into.Bytes((byte[]?)(object?)value ?? throw new ArgumentNullException(nameof(value)));
         else if (_json is null)
@@ -24,6 +27,8 @@ internal sealed class ValueFormat(QuorateClientOptions options)
             _json.WriteItem(value, into);
         else
             _json.Write(value, into);
+        if (_isStrict && IsLossless && typeof(T) != typeof(byte[]) && _json!.FindMissing<T>(into.Written[start..]) is { } missing)
+            throw new QuorateStrictException($"Cannot store this {typeof(T)}, because a read would refuse it: it {missing}");
     }
 
     public byte[] BytesOf<T>(T value)
@@ -43,20 +48,20 @@ internal sealed class ValueFormat(QuorateClientOptions options)
             return new((T)(object)bytes.ToArray());
         try
         {
-            return new(_json is not null ? ReadJson<T>(_json, bytes, source) : Deserialize<T>(bytes));
+            return new(_json is not null ? ReadJson<T, TKey>(_json, bytes, source, what, key) : Deserialize<T>(bytes));
+        }
+        catch (QuorateStrictException refusal)
+        {
+            return Decoded<T>.Failed(refusal);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            bool hasKey = key is not null && source.Kind != Wire.PrimitiveKind.Variable;
-            string place = !hasKey
-                ? "a value of"
-                : FormattableString.Invariant($"the value at {what} {(key is string ? $"\"{key}\"" : (object?)key)} of");
-            string message = $"Cannot read {place} {source} as {typeof(T)}: {failure.Message}";
+            string message = $"Cannot read {PlaceOf(source, what, key)} as {typeof(T)}: {failure.Message}";
             return Decoded<T>.Failed(
                 new QuorateUnreadableException(message, failure)
                 {
                     Primitive = source.Name,
-                    Key = hasKey ? key : null,
+                    Key = HasKey(source, key) ? key : null,
                     Bytes = bytes.ToArray(),
                 }
             );
@@ -65,14 +70,67 @@ internal sealed class ValueFormat(QuorateClientOptions options)
 
     public Decoded<T> Read<T>(ReadOnlySpan<byte> bytes, DataRows source) => Read<T, object?>(bytes, source, "", null);
 
-    private static T ReadJson<T>(JsonValues json, ReadOnlySpan<byte> bytes, DataRows source)
+    /// <summary>Determines whether a write of this key must first call <see cref="CheckOverwriteAsync"/>.</summary>
+    public bool MayDropProperties<T, TKey>(DataRows rows, TKey key) =>
+        _lossyReads.MayContain<T, TKey>(rows, key) && rows.Client.Log.Mistakes.WouldReport(Mistake.DroppedProperty, rows);
+
+    /// <summary>Reports a write that would replace a stored value with properties that its type does not have.</summary>
+    /// <param name="read">Returns the values that the write would replace.</param>
+    /// <exception cref="QuorateStrictException">The write must not be sent.</exception>
+    public async Task CheckOverwriteAsync<T, TKey>(DataRows rows, string what, TKey key, Func<Task<IReadOnlyList<byte[]>>> read)
     {
-        var value = json.Read<T>(bytes, out bool isUnrelated);
-        if (isUnrelated)
-            source.Client.Log.Mistakes.WarnOnce(Mistake.UnrelatedType, source, static rows =>
-                $"a value of {rows} has none of the properties of {typeof(T)}, so it was read as nulls and zeros. "
-                + "Read it as the type that was written, or give each type its own primitive"
-            );
+        IReadOnlyList<byte[]> values;
+        try
+        {
+            values = await read().ConfigureAwait(false);
+        }
+        catch (QuorateNotAllowedException)
+        {
+            values = []; // a user who may only write has not read this value either
+        }
+        foreach (byte[] stored in values)
+            CheckOverwrite<T, TKey>(stored, rows, what, key);
+        _lossyReads.Remove<T, TKey>(rows, key);
+    }
+
+    /// <inheritdoc cref="CheckOverwriteAsync"/>
+    public void CheckOverwrite<T, TKey>(ReadOnlySpan<byte> stored, DataRows rows, string what, TKey key)
+    {
+        if (typeof(T) != typeof(byte[]) && FindDropped<T>(stored) is { } dropped)
+            Report(Mistake.DroppedProperty, rows, $"Replacing {PlaceOf(rows, what, key)} drops {dropped}");
+    }
+
+    private static bool HasKey<TKey>(DataRows source, TKey key) => key is not null && source.Kind != Wire.PrimitiveKind.Variable;
+
+    private static string PlaceOf<TKey>(DataRows source, string what, TKey key) =>
+        HasKey(source, key)
+            ? FormattableString.Invariant($"the value at {what} {(key is string ? $"\"{key}\"" : (object?)key)} of {source}")
+            : $"a value of {source}";
+
+    private static void Report(Mistake mistake, DataRows rows, string text) =>
+        rows.Client.Log.Mistakes.WarnOrRefuse(mistake, rows, _ => text);
+
+    private string? FindDropped<T>(ReadOnlySpan<byte> stored)
+    {
+        var difference = default(ShapeDifference);
+        try
+        {
+            _json?.Read<T>(stored, out difference);
+            return difference.Dropped;
+        }
+        catch (Exception unreadable) when (unreadable is not OutOfMemoryException)
+        {
+            return null; // the caller cannot have read this value, and may be repairing it
+        }
+    }
+
+    private T ReadJson<T, TKey>(JsonValues json, ReadOnlySpan<byte> bytes, DataRows source, string what, TKey key)
+    {
+        var value = json.Read<T>(bytes, out var difference);
+        if (difference.Missing is not null && source.Client.Log.Mistakes.WouldReport(Mistake.MissingProperty, source))
+            Report(Mistake.MissingProperty, source, $"When it is read as {typeof(T)}, {PlaceOf(source, what, key)} {difference.Missing}");
+        if (difference.Dropped is not null)
+            _lossyReads.Add<T, TKey>(source, key);
         return value;
     }
 
