@@ -117,7 +117,7 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
                 now - _fetchedAt < PrefetchLifetime.TotalMicroseconds / 2 ? Math.Min(2 * _prefetch + 1, options.TokenLimit) : _prefetch / 4;
             own = _held;
             _held = 0;
-            ahead = _prefetch;
+            ahead = bucket.TestTime is null ? _prefetch : 0; // prefetched tokens expire in real time
             for (var next = _wanted.First; next is not null && others.Count < TokenRequest.MaxOthers; next = next.Next)
                 others.Add(next);
             _fetchedAt = now;

@@ -36,6 +36,7 @@ internal sealed class GrantWork : ReservedWork, IDisposable
         Token = _source.Token;
         _stopping = cancellationToken.UnsafeRegister(static work => ((GrantWork)work!).Cancel(), this);
         _losing = _lost.UnsafeRegister(static work => ((GrantWork)work!).OnLost(), this);
+        waiter?.Client.Interceptor?.OnStarting(waiter, _ended.Task, cancellationToken);
     }
 
     /// <summary>Gets the callback's token, which is canceled by the loss, by the caller, and after the callback has failed.</summary>
@@ -63,7 +64,7 @@ internal sealed class GrantWork : ReservedWork, IDisposable
     {
         _callback = callback;
         if (!callback.IsCompleted)
-            _waiter?.Client.Interceptor?.OnWorking(_waiter, callback, _stopping.Token);
+            _waiter?.Client.Interceptor?.OnWorking(_waiter);
         if (callback.IsCompleted)
             _onEnded();
         else
@@ -89,6 +90,7 @@ internal sealed class GrantWork : ReservedWork, IDisposable
         _stopping.Dispose();
         _losing.Dispose();
         _overdue?.OnEnded();
+        _ended.TrySetResult(Task.CompletedTask); // the callback may not have started
         if (_callback is not { IsCompletedSuccessfully: true })
             CancelRemainingTasks();
         _source.Dispose();

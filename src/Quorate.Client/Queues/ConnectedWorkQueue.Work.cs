@@ -169,8 +169,6 @@ internal sealed partial class ConnectedWorkQueue<T>
     private async Task WorkOnceAsync(Func<WorkItem<T>, CancellationToken, Task> work, CancellationToken stopping)
     {
         var item = await TakeNextAsync(stopping).ConfigureAwait(false);
-        if (client.Interceptor?.FailsAttempt(item.Waiter, item) == true)
-            return;
         await using var given = item.ConfigureAwait(false);
         using var run = new GrantWork(item, item.Waiter, stopping);
         if (!item.IsHeld)

@@ -150,8 +150,16 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         call.Recycle();
     }
 
-    public async Task<HeldItem<T>> TakeItemAsync(CancellationToken cancellationToken) =>
-        (await TakeItemAsync(Instant.Never, cancellationToken).ConfigureAwait(false))!;
+    public async Task<HeldItem<T>> TakeItemAsync(CancellationToken cancellationToken)
+    {
+        HeldItem<T> item;
+        do item = (await TakeItemAsync(Instant.Never, cancellationToken).ConfigureAwait(false))!;
+        while (IsRetried(item) && client.Interceptor?.FailsAttempt(item.Waiter, item) == true);
+        return item;
+    }
+
+    private bool IsRetried(HeldItem<T> item) =>
+        rows.Kind == PrimitiveKind.WorkQueue && part == QueuePart.Items && item.Attempt < options.MaxAttempts;
 
     /// <summary>Returns null if no item became available in time. An outage fails the call after the session timeout.</summary>
     public Task<HeldItem<T>?> TryTakeItemAsync(TimeSpan wait, CancellationToken cancellationToken) =>

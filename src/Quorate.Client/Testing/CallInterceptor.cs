@@ -14,11 +14,15 @@ internal abstract class CallInterceptor
     /// <summary>Runs a wait in the place of <see cref="GrantWaiter.WaitAsync"/>.</summary>
     public abstract Task<Grant?> WaitAsync(GrantWaiter waiter, string operation, CancellationToken cancellationToken);
 
-    /// <summary>Reports that a callback under a grant has reached its first wait.</summary>
+    /// <summary>Reports that a callback under a grant is about to run.</summary>
+    /// <param name="ended">Completes with the callback's task when that has ended.</param>
     /// <param name="stopping">The token with which the callback's caller stops it.</param>
-    public abstract void OnWorking(GrantWaiter waiter, Task callback, CancellationToken stopping);
+    public abstract void OnStarting(GrantWaiter waiter, Task<Task> ended, CancellationToken stopping);
 
-    /// <summary>Determines whether an attempt fails before its callback. If so, the interceptor disposes the item.</summary>
+    /// <summary>Reports that a callback under a grant has reached its first wait.</summary>
+    public abstract void OnWorking(GrantWaiter waiter);
+
+    /// <summary>Determines whether an attempt fails before the worker sees its item. If so, the interceptor disposes the item.</summary>
     public abstract bool FailsAttempt(ItemWaiter waiter, IAsyncDisposable item);
 
     /// <summary>Reports that an entry was registered.</summary>

@@ -54,12 +54,39 @@ public class BackgroundWorkFaultTests
         Assert.Equal(LostLock, failure.Faults);
     }
 
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task A_leader_that_stops_only_with_its_caller_fails(bool endsWithException)
+    [Fact]
+    public async Task A_leader_that_waits_for_the_token_of_its_caller_fails()
     {
-        var failure = await FailAsync(LostLock, cluster => LeadAsync(cluster, static (_, stopping) => stopping, endsWithException));
-        Assert.Contains("Election \"e\" lost its grant, but ran until the test stopped it", failure.Message, StringComparison.Ordinal);
-        await SearchAsync(LostLock, cluster => LeadAsync(cluster, static (own, _) => own, endsWithException));
+        var failure = await FailAsync(LostLock, static cluster => LeadAsync(cluster, static (_, stopping) => Task.Delay(-1, stopping)));
+        Assert.Contains(
+            "Election \"e\" lost its grant, and kept waiting for the token of its caller",
+            failure.Message,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task A_leader_that_ends_after_the_test_has_stopped_it_passes_within_the_grace_period()
+    {
+        var report = await SearchAsync(LostLock, static cluster => LeadAsync(cluster, static async (own, _) =>
+            {
+                await Task.Delay(-1, own)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                await Task.Delay(300, CancellationToken.None);
+            }));
+        Assert.Equal(LostLock, report.Injected);
+    }
+
+    [Fact]
+    public async Task A_loop_of_takes_that_relies_on_the_order_fails()
+    {
+        var failure = await FailAsync(RepeatedDelivery, static async cluster =>
+        {
+            await cluster.ConnectWithoutFaults().GetWorkQueue<int>("q").AddRangeAsync([1, 2]);
+            await using var first = await cluster.Connect().GetWorkQueue<int>("q").TakeAsync();
+            Assert.Equal(1, first.Value);
+        });
+        Assert.Equal("RepeatedDelivery@attempt(q)#1", failure.Replay);
     }
 
     [Fact]
@@ -75,7 +102,7 @@ public class BackgroundWorkFaultTests
             await Wait.UntilAsync(() => rounds.Count >= 10);
             await host.StopAsync();
         });
-        Assert.Contains("had not ended 3 s after its grant was lost", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("lost its grant, and had not ended 3 s later", failure.Message, StringComparison.Ordinal);
     }
 
     private static Task<QuorateFaultReport> SearchAsync(QuorateFaults faults, Func<QuorateInMemoryCluster, Task> test) =>
@@ -108,26 +135,25 @@ public class BackgroundWorkFaultTests
         return [.. handled.Distinct()];
     }
 
-    private static async Task LeadAsync(
-        QuorateInMemoryCluster cluster,
-        Func<CancellationToken, CancellationToken, CancellationToken> choose,
-        bool endsWithException
-    )
+    /// <summary>Runs a leader that makes a call, and then works with its own token and that of its caller.</summary>
+    private static async Task LeadAsync(QuorateInMemoryCluster cluster, Func<CancellationToken, CancellationToken, Task> work)
     {
         using var stop = new CancellationTokenSource();
-        int rounds = 0;
-        var leading = cluster
-            .Connect()
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var client = cluster.Connect();
+        var leading = client
             .GetElection("e")
             .RunAsync(
                 async (_, own) =>
                 {
-                    for (var token = choose(own, stop.Token); !token.IsCancellationRequested; Interlocked.Increment(ref rounds))
-                        await Task.Delay(10, endsWithException ? token : default);
+                    await client.GetCounter("settings").GetAsync(own);
+                    var working = work(own, stop.Token);
+                    started.TrySetResult();
+                    await working;
                 },
                 stop.Token
             );
-        await Wait.UntilAsync(() => rounds >= 10);
+        await started.Task;
         await stop.CancelAsync();
         await leading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }

@@ -52,7 +52,9 @@ public class LostDecisionTests
         public override Task<Grant?> WaitAsync(GrantWaiter waiter, string operation, CancellationToken cancellationToken) =>
             throw new NotSupportedException();
 
-        public override void OnWorking(GrantWaiter waiter, Task callback, CancellationToken stopping) { }
+        public override void OnStarting(GrantWaiter waiter, Task<Task> ended, CancellationToken stopping) { }
+
+        public override void OnWorking(GrantWaiter waiter) { }
 
         public override bool FailsAttempt(ItemWaiter waiter, IAsyncDisposable item) => false;
 

@@ -68,12 +68,13 @@ internal sealed class FaultInjector(FaultRun run, ClientGrants grants, bool hasF
         return grant;
     }
 
-    public override void OnWorking(GrantWaiter waiter, Task callback, CancellationToken stopping)
+    public override void OnStarting(GrantWaiter waiter, Task<Task> ended, CancellationToken stopping)
     {
         if (hasFaults)
-            run.Callbacks.Watch(waiter, callback, stopping);
-        VisitHolder(waiter, FaultPoint.Callback, None);
+            run.Callbacks.Watch(waiter, ended, stopping);
     }
+
+    public override void OnWorking(GrantWaiter waiter) => VisitHolder(waiter, "callback", None);
 
     public override bool FailsAttempt(ItemWaiter waiter, IAsyncDisposable item)
     {

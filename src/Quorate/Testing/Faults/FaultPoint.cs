@@ -10,7 +10,6 @@ namespace Quorate.Testing;
 internal readonly partial record struct FaultPoint(QuorateFaults Fault, string Call, int Number)
 {
     // The operations of the points that are no calls of the application.
-    public const string Callback = "callback";
     public const string Attempt = "attempt";
     public const string Registration = "map.register";
 

@@ -13,9 +13,6 @@ internal sealed class FaultSearch(
 {
     private const int MaxFaults = 3;
 
-    /// <summary>How often a run is repeated before its <see cref="LostCallbacks.Suspicion"/> counts.</summary>
-    private const int Confirmations = 4;
-
     private QuorateFaultReport _report = new(0, QuorateFaults.None, 0);
 
     /// <summary>The first run that ended with an injected error. A wrong result in a later run says more, so the search continues.</summary>
@@ -74,17 +71,15 @@ internal sealed class FaultSearch(
             ? run.Further.Where(point => options.Faults.HasFlag(point.Fault)).Select(point => (earlier, point))
             : [];
 
-    private async Task<FaultSchedule> RunAsync(FaultPoint[] plan, int confirmations = Confirmations)
+    private async Task<FaultSchedule> RunAsync(FaultPoint[] plan)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var cluster = await clusters.TakeAsync().ConfigureAwait(false);
         var schedule = new FaultSchedule(plan);
-        var callbacks = (cluster.Faults = new FaultRun(cluster.Members, schedule)).Callbacks;
+        cluster.Faults = new FaultRun(cluster.Members, schedule);
         var failure = await TryTestAsync(cluster).ConfigureAwait(false);
         schedule.End();
-        await callbacks.SettleAsync().ConfigureAwait(false);
-        var suspicion = IsLossAtFirstWait(schedule) ? callbacks.Suspicion : null;
-        failure = callbacks.Overdue ?? failure ?? (confirmations == 0 ? suspicion : null);
+        failure = await cluster.Faults.Callbacks.JudgeAsync().ConfigureAwait(false) ?? failure;
         clusters.Return(cluster);
         cancellationToken.ThrowIfCancellationRequested();
         _report = new(_report.Runs + 1, _report.Injected | schedule.Faults, _report.Incomplete + (schedule.IsComplete ? 0 : 1));
@@ -92,14 +87,8 @@ internal sealed class FaultSearch(
             ExceptionDispatchInfo.Throw(failure);
         if (failure is not null)
             await ReportAsync(schedule, failure).ConfigureAwait(false);
-        else if (suspicion is not null)
-            await RunAsync(plan, confirmations - 1).ConfigureAwait(false);
         return schedule;
     }
-
-    /// <summary>Determines whether the only fault has left a callback the rest of the test to end, and has not paused it.</summary>
-    private static bool IsLossAtFirstWait(FaultSchedule run) =>
-        run.Calls.Where(static call => call.Injected is not null).ToArray() is [{ Operation: FaultPoint.Callback }];
 
     private async Task ReportAsync(FaultSchedule schedule, Exception failure)
     {

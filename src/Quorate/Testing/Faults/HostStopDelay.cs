@@ -6,7 +6,7 @@ namespace Quorate.Testing;
 internal sealed class HostStopDelay(TestApplication application) : IHostedLifecycleService
 {
     public Task StoppingAsync(CancellationToken cancellationToken) =>
-        application.Cluster.Faults?.Callbacks.SettleAsync() ?? Task.CompletedTask;
+        application.Cluster.Faults?.Callbacks.JudgeAsync() ?? Task.CompletedTask;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
