@@ -9,14 +9,17 @@ internal sealed class CallbackScope(ConnectedClient client, ConnectedTransaction
     private const int MaxReads = 1_000;
 
     private const string NestedText =
-        "TransactAsync was called inside the callback of another transaction. The inner transaction commits by itself, even if the "
-        + "outer one fails or runs again. Pass the outer transaction to the inner code instead.";
+        "TransactAsync was called inside the callback of another transaction, directly or by a call such as a job's EnqueueAsync. The inner "
+        + "transaction commits by itself, even if the outer one fails or runs again. Pass the outer transaction to the inner code instead.";
 
     private static readonly AsyncLocal<CallbackScope?> s_current = new();
 
     private readonly Lock _gate = new();
     private Dictionary<PrimitiveName, DirectCalls>? _calls;
     private volatile bool _hasEnded;
+
+    /// <summary>The latest refusal of a call. It prevents the commit, even if the callback has ignored it.</summary>
+    private volatile QuorateStrictException? _refusal;
 
     /// <summary>Gets the scope of the callback that the caller is part of, if that is still running.</summary>
     public static CallbackScope? Current => s_current.Value is { _hasEnded: false } scope ? scope : null;
@@ -36,7 +39,7 @@ internal sealed class CallbackScope(ConnectedClient client, ConnectedTransaction
             throw;
         }
         End(mayRefuse: true);
-        return result;
+        return _refusal is { } ignored ? throw new QuorateStrictException(ignored.Message) : result;
     }
 
     public void OnTransaction(ConnectedClient other)
@@ -44,7 +47,7 @@ internal sealed class CallbackScope(ConnectedClient client, ConnectedTransaction
         if (other != client)
             return;
         if (client.Log.Mistakes.IsStrict)
-            throw new QuorateStrictException(NestedText);
+            throw _refusal = new(NestedText);
         if (client.Log.Mistakes.IsFirst(Mistake.NestedTransaction, "", ""))
             client.Log.Mistakes.Warn(NestedText);
     }
@@ -75,7 +78,7 @@ internal sealed class CallbackScope(ConnectedClient client, ConnectedTransaction
     public void OnWrite(DataRows rows)
     {
         if (client.Log.Mistakes.IsStrict && rows.Client.IsOf(client) && IsUsed(new(rows)))
-            throw new QuorateStrictException(DescribeWrite(rows));
+            throw _refusal = new(DescribeWrite(rows));
         lock (_gate)
             if (CallsOf(rows) is { } calls)
                 calls.HasWrite = true;
@@ -122,7 +125,7 @@ internal sealed class CallbackScope(ConnectedClient client, ConnectedTransaction
             if (calls.HasWrite)
                 report(Mistake.DirectCall, view, DescribeWrite);
             else if (row is not null && calls.Reads.Exists(read => read.Bypasses(row)))
-                report(Mistake.DirectCall, view, DescribeRead);
+                (row.ReadBy is null ? report : log.WarnOnce)(Mistake.DirectCall, view, DescribeRead); // the commit checks a row that was read
         }
     }
 

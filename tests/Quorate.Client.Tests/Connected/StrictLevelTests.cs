@@ -61,6 +61,40 @@ public sealed class StrictLevelTests(KeyedMemberFixture member) : IClassFixture<
         Assert.False(await map.ContainsKeyAsync(2));
     }
 
+    [Theory, InlineData("direct write"), InlineData("nested transaction")]
+    public async Task A_refusal_that_the_callback_ignores_prevents_the_commit(string mistake)
+    {
+        await using var strict = Strict();
+        var map = strict.GetMap<int, int>(_name);
+        await Assert.ThrowsAsync<QuorateStrictException>(() =>
+            strict.TransactAsync(
+                async (tx, token) =>
+                {
+                    tx.Set(map, 2, 2);
+                    await Record.ExceptionAsync(() =>
+                        mistake == "direct write" ? map.SetAsync(1, 1, token) : s_mistakes[mistake](strict, map)
+                    );
+                }
+            )
+        );
+        Assert.Equal(0, await map.CountAsync());
+    }
+
+    [Fact]
+    public async Task A_direct_read_of_an_entry_that_the_transaction_reads_again_is_not_refused()
+    {
+        await using var strict = Strict();
+        var map = strict.GetMap<int, int>(_name);
+        await strict.TransactAsync(
+            async (tx, token) =>
+            {
+                if (!await map.ContainsKeyAsync(1, token))
+                    tx.Set(map, 1, await tx.GetValueOrDefaultAsync(map, 1, token) + 1);
+            }
+        );
+        Assert.Equal(1, await map.GetValueOrDefaultAsync(1));
+    }
+
     [Fact]
     public async Task A_callback_keeps_its_own_exception()
     {
