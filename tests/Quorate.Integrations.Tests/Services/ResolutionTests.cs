@@ -302,15 +302,6 @@ public sealed class ResolutionTests : IAsyncLifetime, IAsyncDisposable
 
     private QuorateMap<string, byte[]> Map => _client.GetMap<string, byte[]>(ServiceHosts.Registry);
 
-    /// <summary>Writes an entry in the stored format, which later releases must still read.</summary>
     private Task<long> PutAsync(string instance, string url, string state = "ready", string? machine = null) =>
-        Map.SetAsync(
-            instance,
-            Encoding.UTF8.GetBytes(
-                $$"""
-                {"service":"orders","instance":"{{instance}}","machine":"{{machine ?? Environment.MachineName}}","state":"{{state}}",
-                 "endpoints":[{"name":"http","url":"{{url}}"}]}
-                """
-            )
-        );
+        Map.PutAsync(instance, url, state, machine);
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -7,6 +8,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.ServiceDiscovery;
 using Quorate.ServiceDiscovery;
+using Yarp.ReverseProxy.Configuration;
 
 namespace Quorate.Integrations.Tests.Services;
 
@@ -37,7 +39,10 @@ internal sealed class ServiceHosts(string connectionString) : IAsyncDisposable
         configure(builder.Services);
         var app = builder.Build();
         _apps.Add(app);
-        app.Run(static context => context.Response.WriteAsync($"{context.Connection.LocalPort} {context.Request.Host}"));
+        if (app.Services.GetService<IProxyConfigProvider>() is not null)
+            app.MapReverseProxy();
+        else
+            app.Run(app.Services.GetService<RequestDelegate>() ?? AnswerAsync);
         await app.StartAsync();
         return app;
     }
@@ -48,6 +53,28 @@ internal sealed class ServiceHosts(string connectionString) : IAsyncDisposable
     public Task<WebApplication> StartCallerAsync(params string[] settings) =>
         StartAsync(static s => s.AddServiceDiscovery().AddQuorateServiceEndpointProvider(), settings);
 
+    /// <summary>Starts YARP with one route to the service "orders".</summary>
+    public Task<WebApplication> StartProxyAsync(Action<IServiceCollection> configure, bool resolvesDestinations = true) =>
+        StartAsync(s =>
+        {
+            var route = new RouteConfig
+            {
+                RouteId = "orders",
+                ClusterId = "orders",
+                Match = new() { Path = "/{**path}" },
+            };
+            var destinations = new Dictionary<string, DestinationConfig> { ["all"] = new() { Address = "http://orders" } };
+            var proxy = s.AddQuorateServiceEndpointProvider()
+                .AddReverseProxy()
+                .LoadFromMemory([route], [new() { ClusterId = "orders", Destinations = destinations }]);
+            if (resolvesDestinations)
+                proxy.AddServiceDiscoveryDestinationResolver();
+            configure(s);
+        });
+
+    public static Task AnswerAsync(HttpContext context) =>
+        context.Response.WriteAsync($"{context.Connection.LocalPort} {context.Request.Host}");
+
     public async ValueTask DisposeAsync()
     {
         foreach (var app in _apps)
@@ -57,6 +84,25 @@ internal sealed class ServiceHosts(string connectionString) : IAsyncDisposable
 
 internal static class Callers
 {
+    /// <summary>Writes an entry in the format of release 0.4.0, which later releases must still read.</summary>
+    public static Task<long> PutAsync(
+        this QuorateMap<string, byte[]> registry,
+        string instance,
+        string url,
+        string state = "ready",
+        string? machine = null,
+        string service = "orders"
+    ) =>
+        registry.SetAsync(
+            instance,
+            Encoding.UTF8.GetBytes(
+                $$"""
+                {"service":"{{service}}","instance":"{{instance}}","machine":"{{machine ?? Environment.MachineName}}","state":"{{state}}",
+                 "endpoints":[{"name":"http","url":"{{url}}"}]}
+                """
+            )
+        );
+
     public static HttpClient Http(this WebApplication caller, string name = "") =>
         caller.Services.GetRequiredService<IHttpClientFactory>().CreateClient(name);
 

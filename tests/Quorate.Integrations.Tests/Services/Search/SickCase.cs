@@ -1,0 +1,68 @@
+namespace Quorate.Integrations.Tests.Services.Search;
+
+/// <summary>The handlers of a client, from the outermost to the innermost.</summary>
+public enum Handlers
+{
+    /// <summary>The code of the guide.</summary>
+    Resilience,
+    DiscoveryThenResilience,
+
+    /// <summary>Resilience and then discovery, as defaults of all clients.</summary>
+    AspireDefaults,
+    Hedging,
+    DiscoveryThenHedging,
+    HedgingThenDiscovery,
+    None,
+
+    /// <summary>The handler that YARP gets from <c>AddServiceDiscoveryForwarderFactory</c>.</summary>
+    Forwarder,
+}
+
+public enum Sickness
+{
+    Errors,
+    SomeErrors,
+    Hangs,
+    Slowness,
+    Crash,
+
+    /// <summary>The health check changes its result every five seconds, while the instance serves.</summary>
+    FlappingCheck,
+
+    /// <summary>The health check fails, while the instance serves.</summary>
+    FailedCheck,
+
+    /// <summary>One request in a hundred fails at every instance.</summary>
+    BadRequests,
+}
+
+/// <summary>A service, of which the first <paramref name="Sick"/> instances become sick, and its caller.</summary>
+internal sealed record SickCase(int Seed, Handlers Handlers, Sickness Sickness, int Instances, int Sick)
+{
+    public int LatencyMillis { get; init; } = 25;
+
+    /// <summary>Gets how long the service works first. A circuit breaker that has seen few requests opens sooner.</summary>
+    public int HealthySeconds { get; init; } = 5;
+
+    public int Status { get; init; } = 500;
+
+    /// <summary>Gets the share of the requests that fail with <see cref="Sickness.SomeErrors"/>.</summary>
+    public double ErrorRate { get; init; } = 0.5;
+
+    public bool Retries => Handlers is not (Handlers.None or Handlers.Forwarder);
+
+    /// <summary>Draws a case. Any 64 consecutive seeds combine each order of the handlers with each sickness.</summary>
+    public static SickCase Draw(int seed)
+    {
+        var random = new Random(seed);
+        T OneOf<T>(params T[] values) => values[random.Next(values.Length)];
+        int instances = OneOf(2, 3, 3, 3, 5);
+        return new(seed, (Handlers)(seed % 8), (Sickness)(seed / 8 % 8), instances, OneOf(1, 1, 1, (instances / 2) + 1, instances))
+        {
+            LatencyMillis = OneOf(25, 25, 100, 500),
+            HealthySeconds = OneOf(0, 5),
+            Status = OneOf(500, 503, 429),
+            ErrorRate = OneOf(0.2, 0.35, 0.5, 0.9),
+        };
+    }
+}

@@ -1,0 +1,89 @@
+using Xunit.Abstractions;
+
+namespace Quorate.Integrations.Tests.Services.Search;
+
+/// <summary>Draws sick instances and orders of handlers, and judges where the requests went and which of them failed.</summary>
+public sealed class SickInstanceSearch(ITestOutputHelper output)
+{
+    [Fact]
+    public Task Drawn_cases_keep_the_rules() => AssertAsync(Enumerable.Range(0, (int)Amounts.Seeds(64, 1024)).Select(SickCase.Draw));
+
+    [Theory]
+    [InlineData(Handlers.Resilience, Sickness.Errors, 3, 1)] // the circuit breaker opened for the whole service
+    [InlineData(Handlers.Resilience, Sickness.Hangs, 3, 1)]
+    [InlineData(Handlers.Resilience, Sickness.FailedCheck, 3, 3)] // the list was empty
+    [InlineData(Handlers.Resilience, Sickness.Errors, 3, 2)]
+    [InlineData(Handlers.DiscoveryThenResilience, Sickness.Errors, 2, 1)] // each retry returned to the sick instance
+    [InlineData(Handlers.DiscoveryThenHedging, Sickness.Crash, 3, 1)]
+    [InlineData(Handlers.Forwarder, Sickness.Errors, 3, 1)]
+    public Task A_known_case_keeps_the_rules(Handlers handlers, Sickness sickness, int instances, int sick) =>
+        AssertAsync([new(0, handlers, sickness, instances, sick)]);
+
+    private async Task AssertAsync(IEnumerable<SickCase> cases)
+    {
+        await using var client = QuorateInMemory.Start(out _);
+        var violations = new List<string>();
+        foreach (var drawn in cases)
+        {
+            await using var caller = new SimulatedCaller(drawn, client);
+            var requests = await Task.Run(caller.RunAsync); // without a synchronization context, continuations run at once
+            output.WriteLine($"{drawn}: {requests.Count(HasFailed)} of {requests.Count} requests failed");
+            violations.AddRange(Judge(drawn, requests).OfType<string>().Select(violation => $"{violation}: {drawn}"));
+        }
+        Assert.True(violations.Count == 0, string.Join('\n', violations));
+    }
+
+    private static IEnumerable<string?> Judge(SickCase drawn, List<SimulatedRequest> all)
+    {
+        SimulatedRequest[] Between(int start, int end) => [.. all.Where(one => one.Second >= start && one.Second < end)];
+        const int End = SimulatedCaller.SickSeconds;
+        const int Last = End + SimulatedCaller.RecoverySeconds;
+
+        yield return Forbid(all, static one => one.Attempts.Contains(-1), "found no instance");
+        yield return Forbid(all, one => one.Attempts.Contains(drawn.Instances), "reached an instance that has never been ready");
+        if (drawn.Instances > 2 ? drawn.Sickness != Sickness.Crash || drawn.Sick == 1 : drawn.Sick == 1)
+            yield return Forbid(all, Returns, "returned to the instance of the previous attempt");
+        if (drawn.Sickness == Sickness.FailedCheck && drawn.Sick < drawn.Instances)
+            yield return Forbid(Between(0, End), one => one.Attempts.Any(i => i < drawn.Sick), "passed over a ready instance");
+
+        if (drawn.Sickness is Sickness.FlappingCheck or Sickness.FailedCheck or Sickness.BadRequests or Sickness.Slowness)
+            yield return Forbid(all, HasFailed, "failed although every instance serves");
+        else if (drawn.Sick == 1 && (drawn.Retries || drawn.Sickness == Sickness.Errors))
+        {
+            yield return Limit(Between(0, 10), 0.01, "in the first ten seconds");
+            yield return Limit(Between(10, End), 0.001, "after the first ten seconds");
+        }
+        else if (drawn.Sick == 1)
+            yield return Limit(Between(0, End), 0.02, "without retries");
+
+        if (drawn.Sickness is Sickness.Errors or Sickness.SomeErrors or Sickness.BadRequests)
+            for (int second = 0; second < End; second += 5)
+                yield return Spread(Between(second, second + 5), (drawn.Instances + 1) / 2);
+
+        yield return Forbid(Between(Last - 10, Last), HasFailed, "failed after the recovery");
+        if (drawn.Sickness != Sickness.Crash) // only a probe, in real time, shows that a port is open again
+            yield return Spread(Between(Last - 10, Last), drawn.Instances);
+    }
+
+    private static bool HasFailed(SimulatedRequest request) => !request.IsBad && !request.Succeeded.Result;
+
+    private static bool Returns(SimulatedRequest request) =>
+        request.Attempts.Zip(request.Attempts.Skip(1)).Any(static pair => pair.First == pair.Second && pair.First >= 0);
+
+    private static string? Forbid(IEnumerable<SimulatedRequest> requests, Func<SimulatedRequest, bool> isWrong, string what) =>
+        requests.Count(isWrong) is > 0 and var count ? $"{count} requests {what}" : null;
+
+    private static string? Limit(SimulatedRequest[] requests, double share, string when) =>
+        requests.Count(HasFailed) is var failed && failed >= share * requests.Length
+            ? $"{failed} of {requests.Length} requests failed {when}"
+            : null;
+
+    /// <summary>Requires that requests reach enough instances, unless a circuit breaker has refused some of them.</summary>
+    private static string? Spread(SimulatedRequest[] requests, int expected)
+    {
+        int used = requests.SelectMany(static one => one.Attempts).Distinct().Count();
+        return used >= expected || requests.Any(static one => one.Attempts.IsEmpty)
+            ? null
+            : $"the requests from second {requests[0].Second} reached only {used} instances";
+    }
+}
