@@ -42,6 +42,7 @@ static WebApplication BuildGateway(WebApplicationBuilder builder)
         .Services.AddReverseProxy()
         .LoadFromMemory([route], [new() { ClusterId = "orders", Destinations = destinations }])
         .AddServiceDiscoveryDestinationResolver();
+    builder.Services.AddServiceDiscoveryForwarderFactory(); // reports failed requests, so that YARP avoids a sick instance
 
     var app = builder.Build();
     app.MapReverseProxy();

@@ -7,11 +7,11 @@ namespace Quorate.ServiceDiscovery;
 /// <summary>Writes the log of one component, with at most one warning per minute.</summary>
 internal sealed partial class DiscoveryLog(IServiceProvider services)
 {
+    public const string Category = "Quorate.ServiceDiscovery";
+
     private const long WarningIntervalMillis = 60_000;
 
-    private readonly ILogger _logger = new GuardedLogger(
-        services.GetRequiredService<ILoggerFactory>().CreateLogger("Quorate.ServiceDiscovery")
-    );
+    private readonly ILogger _logger = new GuardedLogger(services.GetRequiredService<ILoggerFactory>().CreateLogger(Category));
     private long _nextWarning;
 
     public void Warn(string problem, Exception? failure = null)

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.ServiceDiscovery;
+using Microsoft.Extensions.ServiceDiscovery.Http;
 using Quorate.ServiceDiscovery;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -53,11 +54,11 @@ public static class QuorateServiceDiscoveryExtensions
 
     /// <summary>
     /// Resolves URLs such as <c>http://orders</c> to the registered instances, in all clients of <see cref="IHttpClientFactory"/>. For
-    /// YARP, also call <c>AddServiceDiscoveryDestinationResolver</c>.
+    /// YARP, also call <c>AddServiceDiscoveryDestinationResolver</c> and <c>AddServiceDiscoveryForwarderFactory</c>.
     /// </summary>
     /// <remarks>
     /// Endpoints in the configuration section <c>Services</c> take precedence, and other hosts are resolved by DNS as usual. Add
-    /// <c>AddStandardResilienceHandler</c> to a client, so that it retries the requests that it sent to a crashed instance.
+    /// <c>AddStandardResilienceHandler</c> to a client, so that it retries the requests that it sent to a failing instance.
     /// </remarks>
     /// <param name="services">The service collection.</param>
     /// <param name="configure">A callback that configures the provider.</param>
@@ -73,13 +74,32 @@ public static class QuorateServiceDiscoveryExtensions
             .Configure<IConfiguration>(static (o, settings) => new RegistrySettings(settings, null).ApplyToRegistry(o))
             .Configure(configure ?? (static _ => { }))
             .Validate(static o => o.GracePeriod > TimeSpan.Zero, "The GracePeriod of service discovery must be positive.");
-        services.AddHttpClient().AddServiceDiscovery(); // providers are asked in the order of their registration
+        services.AddHttpClient().AddMetrics().AddServiceDiscovery(); // providers are asked in the order of their registration
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<ServiceDirectory>();
+        services.TryAddSingleton<ServiceRoutes>();
         services.TryAddSingleton<RegistryWatcher>();
         services.AddHostedService(static provider => provider.GetRequiredService<RegistryWatcher>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IServiceEndpointProviderFactory, EndpointProviderFactory>());
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IHttpMessageHandlerBuilderFilter, FailoverFilter>());
+        if (!services.Any(static one => one.ServiceType == typeof(FailoverFilter)))
+            AddFailoverFilter(services);
         return services;
+    }
+
+    /// <summary>Also wraps the framework's factory of handlers, because YARP does not use <see cref="IHttpClientFactory"/>.</summary>
+    private static void AddFailoverFilter(IServiceCollection services)
+    {
+        var wrapped = services.Last(static one =>
+            !one.IsKeyedService && one.ServiceType == typeof(IServiceDiscoveryHttpMessageHandlerFactory)
+        );
+        services.AddSingleton(provider =>
+        {
+            object framework = wrapped.ImplementationInstance
+                ?? wrapped.ImplementationFactory?.Invoke(provider)
+                ?? ActivatorUtilities.CreateInstance(provider, wrapped.ImplementationType!);
+            return new FailoverFilter((IServiceDiscoveryHttpMessageHandlerFactory)framework, provider.GetRequiredService<ServiceRoutes>());
+        });
+        services.AddSingleton<IHttpMessageHandlerBuilderFilter>(static provider => provider.GetRequiredService<FailoverFilter>());
+        services.AddSingleton<IServiceDiscoveryHttpMessageHandlerFactory>(static provider => provider.GetRequiredService<FailoverFilter>());
     }
 }

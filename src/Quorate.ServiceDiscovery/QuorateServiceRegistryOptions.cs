@@ -57,13 +57,13 @@ public sealed class QuorateServiceEndpointProviderOptions : QuorateServiceRegist
 {
     /// <summary>
     /// Gets or sets how long a responding instance is still used if its entry disappears without a withdrawal, such as in a restore. The
-    /// period starts again after an outage. The default is one minute.
+    /// period starts again after an outage, and a service in use keeps such instances until another is ready. The default is one minute.
     /// </summary>
     public TimeSpan GracePeriod { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// Gets or sets whether the caller opens a TCP connection to each endpoint in use every second, to detect crashed and frozen instances.
-    /// The default is true. Otherwise, YARP uses such an instance until its session expires.
+    /// A service is in use until a minute after its last request, and always under YARP. The default is true.
     /// </summary>
     public bool ProbeContinuously { get; set; } = true;
 

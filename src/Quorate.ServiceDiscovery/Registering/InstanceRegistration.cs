@@ -55,10 +55,10 @@ internal sealed class InstanceRegistration(
         string? problem = await _health.FindProblemAsync(stopping).ConfigureAwait(false);
         if (problem is not null && _record.State == ServiceRecord.Ready)
             _log.Warn($"This instance withdraws from the service {name}, because {problem}.");
-        _record = _record with { State = problem is null ? ServiceRecord.Ready : ServiceRecord.Unhealthy };
+        _hasBeenReady |= problem is null;
+        _record = _record with { State = problem is null ? ServiceRecord.Ready : ServiceRecord.Unhealthy, IsFallback = _hasBeenReady };
         if (_entry is null || !stored.AsSpan().SequenceEqual(_record.ToBytes()))
             await StoreAsync(stopping).ConfigureAwait(false);
-        _hasBeenReady |= problem is null;
         var pause = _hasBeenReady || options.HealthCheckPeriod < s_warmUpPeriod ? options.HealthCheckPeriod : s_warmUpPeriod;
         await Task.Delay(pause, stopping).ConfigureAwait(false);
     }
@@ -86,8 +86,8 @@ internal sealed class InstanceRegistration(
         using var limit = new TimeLimit(s_withdrawalTimeout, CancellationToken.None);
         try
         {
-            if (_record.State == ServiceRecord.Ready) // callers fall back on a stopping instance, but not on an unhealthy one
-                _record = _record with { State = ServiceRecord.Stopping };
+            string state = _record.State == ServiceRecord.Ready ? ServiceRecord.Stopping : _record.State; // callers fall back on "stopping"
+            _record = _record with { State = state, IsFallback = false };
             await StoreAsync(limit.Token).ConfigureAwait(false);
             await Task.Delay(options.DrainDelay).ConfigureAwait(false);
         }

@@ -5,11 +5,10 @@ using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Quorate.ServiceDiscovery;
 
-/// <summary>Supplies the directory's endpoints to Microsoft.Extensions.ServiceDiscovery.</summary>
+/// <summary>Supplies the usable endpoints to Microsoft.Extensions.ServiceDiscovery.</summary>
 internal sealed class EndpointProviderFactory(
-    ServiceDirectory directory,
+    ServiceRoutes routes,
     IOptions<QuorateServiceEndpointProviderOptions> options,
-    IOptions<ServiceDiscoveryOptions> discovery,
     IServiceProvider services
 ) : IServiceEndpointProviderFactory
 {
@@ -24,26 +23,35 @@ internal sealed class EndpointProviderFactory(
 
     private async ValueTask PopulateAsync(Provider provider, IServiceEndpointBuilder builder, CancellationToken cancellationToken)
     {
+        if (builder.Endpoints.Count > 0)
+        {
+            routes.Close($"{provider.Query}"); // the configuration takes precedence, also after a reload
+            return;
+        }
         await services.GetRequiredService<RegistryWatcher>().FirstRead.WaitAsync(cancellationToken).ConfigureAwait(false);
-        builder.AddChangeToken(directory.ChangeToken); // also without endpoints, because the service may register later
-        var instances = directory.UsableInstancesOf(provider.HostName);
-        var addresses = EndpointChoice.Select(instances, provider.Query, discovery.Value);
-        if (addresses.Length == 0 && instances is [var first, ..])
+        builder.AddChangeToken(routes.Directory.ChangeToken); // also without endpoints, because the service may register later
+        var (addresses, changed) = routes.Open(provider.Query, address => CreateEndpoint(provider, address)).List();
+        builder.AddChangeToken(changed);
+        if (
+            addresses.Length == 0
+            && routes.Directory.TiersOf(provider.HostName).SelectMany(static tier => tier).FirstOrDefault() is { } first
+        )
             _log.Warn(
                 $"No endpoint matches {provider.Query}. The instance on {first.Machine} has "
                     + $"{string.Join(", ", first.Endpoints.AsEnumerable())}. "
                     + "Check the scheme and the endpoint name. A loopback address is used only on its own machine."
             );
-        if (options.Value.ProbeContinuously)
-            directory.Monitor(addresses);
-        foreach (var address in directory.PreferReachable(addresses))
-        {
-            var endpoint = ServiceEndpoint.Create(new UriEndPoint(address));
-            endpoint.Features.Set<IServiceEndpointProvider>(provider);
-            if (options.Value.ShouldApplyHostNameMetadata(endpoint))
-                endpoint.Features.Set<IHostNameFeature>(provider);
-            builder.Endpoints.Add(endpoint);
-        }
+        foreach (var address in addresses)
+            builder.Endpoints.Add(CreateEndpoint(provider, address));
+    }
+
+    private ServiceEndpoint CreateEndpoint(Provider provider, Uri address)
+    {
+        var endpoint = ServiceEndpoint.Create(new UriEndPoint(address));
+        endpoint.Features.Set<IServiceEndpointProvider>(provider);
+        if (options.Value.ShouldApplyHostNameMetadata(endpoint))
+            endpoint.Features.Set<IHostNameFeature>(provider);
+        return endpoint;
     }
 
     private sealed class Provider(EndpointProviderFactory factory, ServiceEndpointQuery query) : IServiceEndpointProvider, IHostNameFeature
@@ -53,7 +61,7 @@ internal sealed class EndpointProviderFactory(
         public string HostName => query.ServiceName;
 
         public ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken) =>
-            endpoints.Endpoints.Count > 0 ? default : factory.PopulateAsync(this, endpoints, cancellationToken);
+            factory.PopulateAsync(this, endpoints, cancellationToken);
 
         public ValueTask DisposeAsync() => default;
 

@@ -13,16 +13,17 @@ internal sealed class RegistryWatcher : IHostedService, IDisposable
     private readonly CancellationTokenSource _disposed = new();
     private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ServiceDirectory _directory;
+    private readonly ServiceRoutes _routes;
     private readonly QuorateMap<string, byte[]> _map;
     private readonly DiscoveryLog _log;
-    private readonly TimeSpan _gracePeriod;
+    private readonly QuorateServiceEndpointProviderOptions _options;
 
-    public RegistryWatcher(ServiceDirectory directory, IOptions<QuorateServiceEndpointProviderOptions> options, IServiceProvider services)
+    public RegistryWatcher(ServiceRoutes routes, IOptions<QuorateServiceEndpointProviderOptions> options, IServiceProvider services)
     {
-        _directory = directory;
+        (_routes, _directory) = (routes, routes.Directory);
         _map = options.Value.MapIn(services);
         _log = new(services);
-        _gracePeriod = options.Value.GracePeriod;
+        _options = options.Value;
         FirstRead = TimeLimit.WaitAsync(_answered.Task, s_readTimeout, _disposed.Token);
         foreach (var step in new[] { WatchAsync, ProbeAsync, ExpireAsync })
             _ = RetryLoop.RunAsync(step, Report, _disposed.Token);
@@ -78,10 +79,16 @@ internal sealed class RegistryWatcher : IHostedService, IDisposable
     private async Task ProbeAsync(CancellationToken disposed)
     {
         await Task.Delay(s_period, disposed).ConfigureAwait(false);
-        var probes = _directory
-            .TakeAddressesToProbe()
-            .Select(async address => _directory.Report(address, await EndpointProbe.RunAsync(address, disposed).ConfigureAwait(false)));
-        await Task.WhenAll(probes).ConfigureAwait(false);
+        var addresses = _directory.TakeAddressesToProbe(_routes.AddressesInUse(), _options.ProbeContinuously);
+        _routes.CloseIdle();
+        await Task.WhenAll(addresses.Select(ProbeOneAsync)).ConfigureAwait(false);
+
+        async Task ProbeOneAsync(Uri address)
+        {
+            var result = await EndpointProbe.RunAsync(address, disposed).ConfigureAwait(false);
+            _directory.Report(address, result);
+            _routes.Telemetry.CountProbe(result);
+        }
     }
 
     /// <summary>Ends grace periods, but only while all partitions of the registry respond, so that instances can register again.</summary>
@@ -94,7 +101,7 @@ internal sealed class RegistryWatcher : IHostedService, IDisposable
         await TimeLimit.WaitAsync(reading, s_period, disposed).ConfigureAwait(false);
         if (reading.IsCompletedSuccessfully)
         {
-            _directory.RemoveExpired(_gracePeriod);
+            _directory.RemoveExpired(_options.GracePeriod, _routes.AddressesInUse());
             return;
         }
         try

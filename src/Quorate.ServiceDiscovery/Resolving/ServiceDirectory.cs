@@ -1,11 +1,9 @@
 using System.Diagnostics;
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Primitives;
 
 namespace Quorate.ServiceDiscovery;
 
 /// <summary>A caller's copy of the registry, with the entries that have disappeared and the addresses that do not respond.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and its tokens outlive it.")]
 internal sealed class ServiceDirectory(TimeProvider time)
 {
     /// <summary>The entry of a crashed instance ends sooner. One that lasts longer had its port closed by a firewall or a proxy.</summary>
@@ -20,17 +18,17 @@ internal sealed class ServiceDirectory(TimeProvider time)
     /// <summary>When each key's port closed. Such a key gets no grace period, because any program may have opened it since.</summary>
     private readonly Dictionary<string, long> _exited = [];
 
-    private readonly HashSet<Uri> _monitored = [];
     private readonly HashSet<Uri> _suspected = [];
     private readonly HashSet<Uri> _unreachable = [];
     private readonly HashSet<Uri> _closed = [];
-    private volatile CancellationTokenSource _changed = new();
+    private readonly ChangeSignal _changed = new();
+    private HashSet<Uri> _inUse = [];
 
     /// <summary>The entries that are in the registry, by address. It is built when it is needed.</summary>
     private ILookup<Uri, ServiceRecord>? _owners;
 
     /// <summary>Gets a token for the next change. Get it before reading the directory.</summary>
-    public IChangeToken ChangeToken => new CancellationChangeToken(_changed.Token);
+    public IChangeToken ChangeToken => _changed.Token;
 
     public bool HasMissing
     {
@@ -41,8 +39,11 @@ internal sealed class ServiceDirectory(TimeProvider time)
         }
     }
 
-    /// <summary>Returns the ready instances, or otherwise the stopping ones, which still serve while a successor registers.</summary>
-    public ServiceRecord[] UsableInstancesOf(string service)
+    /// <summary>
+    /// Returns the instances in the order of preference: the ready ones, the stopping ones, which still serve while a successor registers,
+    /// and the unhealthy ones, because a check of a shared dependency fails everywhere at once.
+    /// </summary>
+    public ServiceRecord[][] TiersOf(string service)
     {
         lock (_gate)
         {
@@ -50,15 +51,19 @@ internal sealed class ServiceDirectory(TimeProvider time)
                 .Values.Where(one => one.Service.Equals(service, StringComparison.OrdinalIgnoreCase))
                 .Where(one => !RivalsOf(one).Any(rival => rival.BoundAt > one.BoundAt)) // it has crashed, but its session remains
                 .ToLookup(static one => one.State);
-            return [.. byState[byState.Contains(ServiceRecord.Ready) ? ServiceRecord.Ready : ServiceRecord.Stopping]];
+            return
+            [
+                [.. byState[ServiceRecord.Ready]],
+                [.. byState[ServiceRecord.Stopping]],
+                [.. byState[ServiceRecord.Unhealthy].Where(Serves)],
+            ];
         }
     }
 
-    /// <summary>Leaves out the addresses that do not respond, unless none does.</summary>
-    public Uri[] PreferReachable(Uri[] addresses)
+    public Uri[] Responding(Uri[] addresses)
     {
         lock (_gate)
-            return addresses.All(_unreachable.Contains) ? addresses : [.. addresses.Except(_unreachable)];
+            return Array.FindAll(addresses, address => !_unreachable.Contains(address));
     }
 
     /// <summary>Applies entries, where null is a removal. If they are the complete registry, all other keys count as removed.</summary>
@@ -72,7 +77,7 @@ internal sealed class ServiceDirectory(TimeProvider time)
             foreach (string key in isComplete ? [.. entries.Keys.Union(_records.Keys)] : entries.Keys.ToArray())
                 Apply(key, entries.GetValueOrDefault(key));
             RemoveEnded();
-            Notify();
+            _changed.Notify();
         }
     }
 
@@ -83,41 +88,38 @@ internal sealed class ServiceDirectory(TimeProvider time)
                 _missing[key] = Stopwatch.GetTimestamp();
     }
 
-    public void RemoveExpired(TimeSpan gracePeriod)
-    {
-        lock (_gate)
-            Remove(_missing.Keys.Where(key => Stopwatch.GetElapsedTime(_missing[key]) > gracePeriod));
-    }
-
-    /// <summary>Requests a probe of an address. Returns false if it is not in the registry.</summary>
-    public bool Suspect(Uri address)
+    /// <summary>Ends grace periods, except that a service in use keeps its responding instances until a registered one is ready.</summary>
+    public void RemoveExpired(TimeSpan gracePeriod, HashSet<Uri> inUse)
     {
         lock (_gate)
         {
-            if (!_records.Values.SelectMany(AddressesOf).Contains(address))
-                return false;
-            _suspected.Add(address);
-            return true;
+            var replaced = _records
+                .Where(one => one.Value.State == ServiceRecord.Ready && !_missing.ContainsKey(one.Key))
+                .Select(static one => one.Value.Service)
+                .ToHashSet(StringComparer.OrdinalIgnoreCase);
+            bool IsNeeded(ServiceRecord record) =>
+                !replaced.Contains(record.Service) && AddressesOf(record).Any(one => inUse.Contains(one) && !_unreachable.Contains(one));
+            Remove(_missing.Keys.Where(key => Stopwatch.GetElapsedTime(_missing[key]) > gracePeriod && !IsNeeded(_records[key])));
         }
     }
 
-    /// <summary>Requests probes of addresses for as long as they are in the registry. YARP does not report its failures.</summary>
-    public void Monitor(Uri[] addresses)
+    /// <summary>Requests a probe of an address.</summary>
+    public void Suspect(Uri address)
     {
         lock (_gate)
-            _monitored.UnionWith(addresses);
+            _suspected.Add(address);
     }
 
-    public Uri[] TakeAddressesToProbe()
+    /// <summary>Returns the addresses for the next round of probes. One that is not in use keeps its last result until it is.</summary>
+    public Uri[] TakeAddressesToProbe(HashSet<Uri> inUse, bool isContinuous)
     {
         lock (_gate)
         {
-            var known = _records.Values.SelectMany(AddressesOf).ToHashSet();
-            _unreachable.IntersectWith(known);
+            _inUse = inUse;
+            _unreachable.IntersectWith(_records.Values.SelectMany(AddressesOf));
             _closed.IntersectWith(_unreachable);
-            _monitored.IntersectWith(known);
             var missing = _missing.Keys.SelectMany(key => AddressesOf(_records[key]));
-            Uri[] addresses = [.. missing.Union(_suspected).Union(_unreachable).Union(_monitored)];
+            Uri[] addresses = [.. missing.Union(_suspected).Union(isContinuous ? inUse : inUse.Intersect(_unreachable))];
             _suspected.Clear();
             return addresses;
         }
@@ -128,7 +130,7 @@ internal sealed class ServiceDirectory(TimeProvider time)
         lock (_gate)
         {
             if (result == ProbeResult.Responds ? _unreachable.Remove(address) : _unreachable.Add(address))
-                Notify();
+                _changed.Notify();
             if (result != ProbeResult.Refused || !_closed.Add(address))
                 return;
             foreach (var (key, _) in _records.Where(one => HasExited(one.Value, address)))
@@ -140,19 +142,23 @@ internal sealed class ServiceDirectory(TimeProvider time)
     /// <summary>Ignores a refusal while another address in use responds, because a firewall may close only one port.</summary>
     private bool HasExited(ServiceRecord record, Uri refused) =>
         AddressesOf(record).Contains(refused)
-        && (_monitored.Contains(refused) ? AddressesOf(record).Where(_monitored.Contains) : AddressesOf(record)).All(_unreachable.Contains);
+        && (_inUse.Contains(refused) ? AddressesOf(record).Where(_inUse.Contains) : AddressesOf(record)).All(_unreachable.Contains);
 
     private static IEnumerable<Uri> AddressesOf(ServiceRecord record) => EndpointChoice.VisibleIn(record).Select(static one => one.Url);
 
+    private static bool Serves(ServiceRecord? record) =>
+        record is { State: ServiceRecord.Ready } or { State: ServiceRecord.Unhealthy, IsFallback: true };
+
     private void Apply(string key, ServiceRecord? record)
     {
+        bool hasServed = Serves(_records.GetValueOrDefault(key));
         if (record is not null)
         {
-            _records[key] = record;
+            _records[key] = record with { IsFallback = record.IsFallback ?? hasServed };
             _missing.Remove(key);
             _exited.Remove(key);
         }
-        else if (_records.GetValueOrDefault(key)?.State == ServiceRecord.Ready)
+        else if (hasServed)
             _missing[key] = Stopwatch.GetTimestamp();
         else
             Remove([key]);
@@ -180,15 +186,7 @@ internal sealed class ServiceDirectory(TimeProvider time)
             _records.Remove(key);
             _missing.Remove(key);
             _exited.Remove(key);
-            Notify();
+            _changed.Notify();
         }
-    }
-
-    /// <summary>Fires the token. Its callbacks run on other threads, outside the lock.</summary>
-    private void Notify()
-    {
-        var previous = _changed;
-        _changed = new();
-        _ = previous.CancelAsync();
     }
 }

@@ -17,6 +17,12 @@ internal sealed record ServiceRecord(string Service, string Instance, string Mac
     /// <summary>Gets when the instance began to listen, or null if other instances may share its addresses, as behind a proxy.</summary>
     public DateTimeOffset? BoundAt { get; init; }
 
+    /// <summary>
+    /// Gets whether the instance may replace an empty list while it is unhealthy, because it has been ready and is not stopping. Release
+    /// 0.4.0 neither writes nor reads this, so without it, a caller goes by the states that it has seen.
+    /// </summary>
+    public bool? IsFallback { get; init; }
+
     /// <summary>Names a registry's map. The suffix lets instances register and withdraw while the memory budget is used up.</summary>
     public static string MapOf(string scope) => $"{MapPrefix}{scope.ToLowerInvariant()}:use-reserve";
 

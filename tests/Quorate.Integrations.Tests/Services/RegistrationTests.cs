@@ -96,17 +96,17 @@ public sealed class RegistrationTests : IAsyncLifetime, IAsyncDisposable
                 .AddHealthChecks()
                 .AddAsyncCheck("quorate-but-ours", () => result)
         );
-        var caller = await _hosts.StartCallerAsync();
-        await caller.ExpectAsync(orders.Urls);
+        var (other, caller) = (await _hosts.StartOrdersAsync(), await _hosts.StartCallerAsync());
+        await caller.ExpectAsync([.. orders.Urls, .. other.Urls]);
 
         foreach (
             var failure in new[] { Task.FromResult(HealthCheckResult.Unhealthy()), new TaskCompletionSource<HealthCheckResult>().Task }
         )
         {
             result = failure;
-            await caller.ExpectAsync([]);
+            await caller.ExpectAsync(other.Urls);
             result = degraded;
-            await caller.ExpectAsync(orders.Urls);
+            await caller.ExpectAsync([.. orders.Urls, .. other.Urls]);
         }
     }
 

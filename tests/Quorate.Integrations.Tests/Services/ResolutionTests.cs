@@ -117,11 +117,15 @@ public sealed class ResolutionTests : IAsyncLifetime, IAsyncDisposable
         await caller.ExpectAsync(urls);
         await hasty.ExpectAsync(urls);
 
+        using var other = new ProbedPort();
+        await PutAsync("other", other.Url);
         await Map.RemoveManyAsync(urls);
-        await hasty.ExpectAsync([]);
-        await caller.ExpectAsync(urls[..2]);
+        await hasty.ExpectAsync([other.Url]);
+        await caller.ExpectAsync([.. urls[..2], other.Url]);
         await PutAsync("another application at the same address", urls[1], "unhealthy");
-        await caller.ExpectAsync(urls[..1]);
+        await caller.ExpectAsync([urls[0], other.Url]);
+        await PutAsync("other", other.Url, "stopping");
+        await Map.RemoveAsync("other");
         await PutAsync(urls[0], urls[0], "stopping");
         await Map.RemoveAsync(urls[0]);
         await PutAsync("last", "http://127.0.0.1:1");
@@ -283,6 +287,7 @@ public sealed class ResolutionTests : IAsyncLifetime, IAsyncDisposable
     {
         var caller = await _hosts.StartAsync(s =>
         {
+            s.AddSingleton<TimeProvider>(new FakeTimeProvider()); // an ejection of the dead instance would outlast its restart
             var http = s.AddQuorateServiceEndpointProvider().AddHttpClient("retrying");
             if (resolvesFirst)
                 http.AddServiceDiscovery();

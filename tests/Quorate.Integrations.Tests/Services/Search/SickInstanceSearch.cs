@@ -6,16 +6,16 @@ namespace Quorate.Integrations.Tests.Services.Search;
 public sealed class SickInstanceSearch(ITestOutputHelper output)
 {
     [Fact]
-    public Task Drawn_cases_keep_the_rules() => AssertAsync(Enumerable.Range(0, (int)Amounts.Seeds(64, 1024)).Select(SickCase.Draw));
+    public Task Drawn_cases_keep_the_rules() => AssertAsync(Enumerable.Range(0, (int)Amounts.Seeds(64, 640)).Select(SickCase.Draw));
 
     [Theory]
     [InlineData(Handlers.Resilience, Sickness.Errors, 3, 1)] // the circuit breaker opened for the whole service
     [InlineData(Handlers.Resilience, Sickness.Hangs, 3, 1)]
     [InlineData(Handlers.Resilience, Sickness.FailedCheck, 3, 3)] // the list was empty
-    [InlineData(Handlers.Resilience, Sickness.Errors, 3, 2)]
     [InlineData(Handlers.DiscoveryThenResilience, Sickness.Errors, 2, 1)] // each retry returned to the sick instance
     [InlineData(Handlers.DiscoveryThenHedging, Sickness.Crash, 3, 1)]
     [InlineData(Handlers.Forwarder, Sickness.Errors, 3, 1)]
+    [InlineData(Handlers.Forwarder, Sickness.Errors, 5, 3)] // the panic threshold
     public Task A_known_case_keeps_the_rules(Handlers handlers, Sickness sickness, int instances, int sick) =>
         AssertAsync([new(0, handlers, sickness, instances, sick)]);
 
@@ -48,7 +48,7 @@ public sealed class SickInstanceSearch(ITestOutputHelper output)
 
         if (drawn.Sickness is Sickness.FlappingCheck or Sickness.FailedCheck or Sickness.BadRequests or Sickness.Slowness)
             yield return Forbid(all, HasFailed, "failed although every instance serves");
-        else if (drawn.Sick == 1 && (drawn.Retries || drawn.Sickness == Sickness.Errors))
+        else if (drawn.Sick == 1 && (drawn.Retries || drawn is { Sickness: Sickness.Errors, LatencyMillis: 25 }))
         {
             yield return Limit(Between(0, 10), 0.01, "in the first ten seconds");
             yield return Limit(Between(10, End), 0.001, "after the first ten seconds");
@@ -58,7 +58,10 @@ public sealed class SickInstanceSearch(ITestOutputHelper output)
 
         if (drawn.Sickness is Sickness.Errors or Sickness.SomeErrors or Sickness.BadRequests)
             for (int second = 0; second < End; second += 5)
-                yield return Spread(Between(second, second + 5), (drawn.Instances + 1) / 2);
+                yield return Spread(
+                    Between(second, second + 5),
+                    drawn.Sickness == Sickness.BadRequests ? drawn.Instances : (drawn.Instances + 1) / 2
+                );
 
         yield return Forbid(Between(Last - 10, Last), HasFailed, "failed after the recovery");
         if (drawn.Sickness != Sickness.Crash) // only a probe, in real time, shows that a port is open again

@@ -1,0 +1,61 @@
+using Microsoft.Extensions.Http;
+using Microsoft.Extensions.ServiceDiscovery.Http;
+
+namespace Quorate.ServiceDiscovery;
+
+/// <summary>Adds the handlers that resolve services and choose their instances, to every HTTP client and to YARP. They never retry.</summary>
+/// <remarks>
+/// The framework's resolver uses round robin, and cannot be given another policy. A resilience handler that was added after it retries the
+/// resolved address.
+/// </remarks>
+internal sealed class FailoverFilter(IServiceDiscoveryHttpMessageHandlerFactory framework, ServiceRoutes routes)
+    : IHttpMessageHandlerBuilderFilter,
+        IServiceDiscoveryHttpMessageHandlerFactory,
+        IDisposable
+{
+    /// <summary>The name of a type from a package that this one does not depend on.</summary>
+    private const string ResilienceHandler = "Microsoft.Extensions.Http.Resilience.ResilienceHandler";
+
+    /// <summary>The name of the internal type that <c>AddServiceDiscovery</c> adds to a client.</summary>
+    private const string FrameworkResolver = "Microsoft.Extensions.ServiceDiscovery.Http.ResolvingHttpDelegatingHandler";
+
+    /// <summary>The framework's resolving handler. All clients share it, so that it outlives the rotation of their handlers.</summary>
+    private readonly Lazy<HttpMessageInvoker> _resolver = new(() => new(framework.CreateHandler(new ResolvingHandler.Continuation())));
+
+    public Action<HttpMessageHandlerBuilder> Configure(Action<HttpMessageHandlerBuilder> next) =>
+        builder =>
+        {
+            next(builder);
+            var handlers = builder.AdditionalHandlers;
+            DelegatingHandler[] configured = [.. handlers, new ResolvingHandler(_resolver)];
+            handlers.Clear();
+            handlers.Add(new MarkingHandler(routes));
+            foreach (var handler in configured.SelectMany(SurroundResolver))
+                handlers.Add(handler);
+            handlers.Add(new FailoverHandler());
+            handlers.Add(
+                new OutcomeHandler(static request => ServiceCall.Of(request)?.Route is { } route ? [route] : [], routes.Directory)
+            );
+            if (configured.Any(static one => one.GetType().FullName == ResilienceHandler))
+                handlers.Add(new ReadAheadHandler(routes.Time));
+        };
+
+    /// <summary>Creates the handler of YARP's forwarder. YARP may have chosen an instance itself, so the address identifies the route.</summary>
+    public HttpMessageHandler CreateHandler(HttpMessageHandler handler)
+    {
+        var outcomes = new OutcomeHandler(request => routes.LeadingTo(request.Address()), routes.Directory) { InnerHandler = handler };
+        return new NamingHandler { InnerHandler = framework.CreateHandler(new ChoosingHandler(routes) { InnerHandler = outcomes }) };
+    }
+
+    public void Dispose()
+    {
+        if (_resolver.IsValueCreated)
+            _resolver.Value.Dispose();
+    }
+
+    /// <summary>Chooses the instance right after a resolver, so that the application's later handlers see the final address.</summary>
+    private DelegatingHandler[] SurroundResolver(DelegatingHandler handler) =>
+        handler is ResolvingHandler || handler.GetType().FullName == FrameworkResolver
+            ? [new NamingHandler(), handler, new ChoosingHandler(routes)]
+            : [handler];
+}
