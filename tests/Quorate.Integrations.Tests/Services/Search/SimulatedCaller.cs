@@ -126,7 +126,10 @@ internal sealed class SimulatedCaller : IAsyncDisposable
     private async Task<bool> CallAsync(SimulatedRequest sent)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(_case.Retries ? 100 : 10), _time);
-        using var request = new HttpRequestMessage(HttpMethod.Get, "http://orders/");
+        using var request = new HttpRequestMessage(
+            HttpMethod.Get,
+            _case.Handlers == Handlers.AspireDefaults ? "https+http://orders/" : "http://orders/"
+        );
         request.Options.Set(SimulatedService.Key, sent);
         try
         {
