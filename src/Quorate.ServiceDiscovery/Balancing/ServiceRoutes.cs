@@ -45,7 +45,7 @@ internal sealed class ServiceRoutes
 
     public IEnumerable<ServiceRoute> LeadingTo(Uri address) => All.Where(route => route.Addresses.Contains(address));
 
-    /// <summary>Closes the idle routes. That fires their tokens, so a consumer that keeps a list, such as YARP, opens its own again.</summary>
+    /// <summary>Closes the idle routes. That fires their tokens, so a consumer that keeps a list, such as YARP, reopens its own.</summary>
     public void CloseIdle()
     {
         foreach (var route in All.Where(static route => route.IdleTime > s_maxIdleTime))

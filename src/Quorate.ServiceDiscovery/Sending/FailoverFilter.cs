@@ -3,7 +3,7 @@ using Microsoft.Extensions.ServiceDiscovery.Http;
 
 namespace Quorate.ServiceDiscovery;
 
-/// <summary>Adds the handlers that resolve services and choose their instances, to every HTTP client and to YARP. They never retry.</summary>
+/// <summary>Adds handlers that resolve services and choose instances to every HTTP client and to YARP. They never retry.</summary>
 /// <remarks>
 /// The framework's resolver uses round robin, and cannot be given another policy. A resilience handler that was added after it retries the
 /// resolved address.
@@ -40,7 +40,7 @@ internal sealed class FailoverFilter(IServiceDiscoveryHttpMessageHandlerFactory 
                 handlers.Add(new ReadAheadHandler(routes.Time));
         };
 
-    /// <summary>Creates the handler of YARP's forwarder. YARP may have chosen an instance itself, so the address identifies the route.</summary>
+    /// <summary>Creates the handler of YARP's forwarder. YARP may choose an instance itself, so the address identifies the route.</summary>
     public HttpMessageHandler CreateHandler(HttpMessageHandler handler)
     {
         var outcomes = new OutcomeHandler(request => routes.LeadingTo(request.Address()), routes.Directory) { InnerHandler = handler };

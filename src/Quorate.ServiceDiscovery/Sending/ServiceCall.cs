@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Quorate.ServiceDiscovery;
 
-/// <summary>The state of one request for a service. It is mutable, because a hedging handler copies the options before any attempt.</summary>
+/// <summary>The state of one request for a service. It is mutable, because hedging copies the options before any attempt.</summary>
 internal sealed class ServiceCall(Uri service, ServiceRoutes routes)
 {
     private static readonly HttpRequestOptionsKey<ServiceCall> s_key = new("Quorate.ServiceDiscovery.Call");
