@@ -21,7 +21,10 @@ internal static class CapacityRules
             return new(AnswerCode.NoRoom, DisksFull);
         if (sessions.HasMemory && sessions.HasHeadroom)
             return null;
-        return sessions.RefuseForMemory(Max(NeedOf(request), NeedOfRecords(request))) is { } full ? new(AnswerCode.NoRoom, full) : null;
+        var need = Max(NeedOf(request), NeedOfRecords(request));
+        if (need == CapacityNeed.Data && isLogged && MachineCapacity.IsTooLarge(request, sessions))
+            need = CapacityNeed.Headroom;
+        return sessions.RefuseForMemory(need) is { } full ? new(AnswerCode.NoRoom, full) : null;
     }
 
     /// <summary>Repeats the check for disk space at the leader. A custom primitive's request passes, because it may delete data.</summary>
@@ -82,12 +85,8 @@ internal static class CapacityRules
         var need = Max(request.Operation?.Capacity ?? CapacityNeed.Data, request.Actions().Capacity);
         if (need != CapacityNeed.Data || request.Path != RequestPath.Command)
             return need;
-        return IsMachineCommand(request) ? CapacityNeed.Headroom : CapacityNames.NeedOf(request.Kind, request.Name);
+        return CapacityNames.NeedOf(request.Kind, request.Name);
     }
-
-    /// <summary>Commands leave memory for the fenced checkpoint and the snapshot, without which their log cannot be trimmed.</summary>
-    private static bool IsMachineCommand(in ClientRequest request) =>
-        request.Kind == PrimitiveKind.Log && request.Name.EndsWith(":state-machine"u8) && request.Fence.Kind == default;
 
     private static CapacityNeed Max(CapacityNeed a, CapacityNeed b) => a > b ? a : b;
 }
