@@ -140,7 +140,12 @@ internal static class Examples
                 "quorate state-machine list --group shop --json",
             ],
             "quorate state-machine show" or "quorate state-machine delete" => [$"{path} bank"],
-            "quorate state-machine repair" => [$"{path} bank --keep web1-3fa85f64"],
+            "quorate state-machine repair" =>
+            [
+                $"{path} bank --keep web1-3fa85f64",
+                $"{path} bank --fail 1207.0",
+                $"{path} bank --reset-time",
+            ],
             "quorate services" => ["quorate services", "quorate services --json"],
             "quorate jobs" => ["quorate jobs", "quorate jobs --json"],
             "quorate jobs cancel" => [$"{path} expire-7 --scope shop"],

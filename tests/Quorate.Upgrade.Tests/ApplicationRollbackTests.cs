@@ -10,7 +10,7 @@ public sealed class ApplicationRollbackTests(ITestOutputHelper output) : IDispos
 {
     private readonly List<ChildProcess> _shops = [];
 
-    private static string CurrentFolder => Checkout.PathOf($"tests/Quorate.Upgrade.Tests/Shop/bin/{Configuration}/net10.0");
+    internal static string CurrentFolder => Checkout.PathOf($"tests/Quorate.Upgrade.Tests/Shop/bin/{Configuration}/net10.0");
 
     private static string Configuration => new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
 
@@ -97,7 +97,7 @@ public sealed class ApplicationRollbackTests(ITestOutputHelper output) : IDispos
 
     private ChildProcess Start(string folder, string[] settings)
     {
-        string[] command = ["dotnet", Path.Join(CurrentFolder, "Quorate.Shop.dll"), folder, .. settings];
+        string[] command = ["dotnet", Path.Join(CurrentFolder, "Quorate.Shop.dll"), folder, "Checkout", .. settings];
         _shops.Add(ChildProcess.Start(command, OldProcesses.Options with { KeepInputOpen = true }));
         return _shops[^1];
     }

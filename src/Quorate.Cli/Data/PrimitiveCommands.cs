@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quorate.Client;
+using Quorate.Client.StateMachines;
 using Quorate.Commands;
 using Quorate.Http.Responses;
 using Quorate.Wire;
@@ -72,12 +73,15 @@ internal static class PrimitiveCommands
             var group = options.GroupOf(parsed, client);
             var kind = KindNames.Parse(parsed.GetValue(kindName)!);
             var given = parsed.GetValue(name)!;
-            string subject = $"{KindNames.Of(kind)} {DataOutput.Sanitize(given)} in group {group.Name}";
+            string? machine = MachineStore.OwnerOf(kind, given);
+            string subject =
+                $"{(machine is null ? KindNames.Of(kind) : "state machine")} {DataOutput.Sanitize(machine ?? given)} in group {group.Name}";
             bool purges = parsed.GetValue(purge);
             if (!parsed.GetValue(yes) && (purges || PrimitiveDeletion.RemovesData(kind)))
             {
                 var found = await new PrimitivePages((ConnectedClient)client, group.Name).FindAsync(kind, given, cancelled);
-                string size = found is null ? "" : FormattableString.Invariant($" (count {found.Count}, {found.Bytes} bytes)");
+                string size =
+                    found is null || machine is not null ? "" : FormattableString.Invariant($" (count {found.Count}, {found.Bytes} bytes)");
                 UserConfirmation.Require($"This permanently deletes {subject}{size}. ", "nothing was deleted");
             }
             if (!await (purges ? group.PurgePrimitiveAsync(kind, given, cancelled) : group.DeletePrimitiveAsync(kind, given, cancelled)))
@@ -85,7 +89,9 @@ internal static class PrimitiveCommands
             if (options.IsJson(parsed))
                 DataOutput.WriteLine(json => json.WriteBoolean("deleted", true));
             else
-                Console.WriteLine($"deleted {subject}{(kind == QuoratePrimitiveKind.Log && !purges ? "; its last position is kept" : "")}");
+                Console.WriteLine(
+                    $"deleted {subject}{(kind == QuoratePrimitiveKind.Log && !purges && machine is null ? "; its last position is kept" : "")}"
+                );
             if (kind == QuoratePrimitiveKind.Map)
                 await MapHistoryCommands.NoteRemainingAsync(group.GetMap<string, byte[]>(given), DataOutput.Sanitize(given), cancelled);
             return 0;

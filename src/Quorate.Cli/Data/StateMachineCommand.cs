@@ -1,4 +1,7 @@
 using System.CommandLine;
+using System.Globalization;
+using System.Text;
+using Quorate.Client.StateMachines;
 using Quorate.Commands;
 using Quorate.Http.Responses;
 
@@ -7,6 +10,10 @@ namespace Quorate.Cli.Data;
 /// <summary>Implements <c>quorate state-machine</c>, which needs none of the application's classes.</summary>
 internal static class StateMachineCommand
 {
+    private const string UnreachableWarning =
+        "warning: a copy that is unreachable, has ended or is of Quorate 0.4.0 may have applied this command, and may have returned "
+        + "results that no longer hold after the repair";
+
     public static Command Create() =>
         new("state-machine", "List, show, repair or delete replicated state machines.") { List(), Show(), Repair(), Delete() };
 
@@ -30,35 +37,87 @@ internal static class StateMachineCommand
         return command;
     }
 
-    private static Command Show() => ForOne("show", "Show the copies, snapshots and problems of a state machine.", [], static (target, _) =>
+    private static Command Show()
+    {
+        var commands = Flag.Switch("--commands", "Print the commands after the newest snapshot instead");
+        return ForOne("show", "Show the copies, snapshots and problems of a state machine.", [commands], async (target, cancelled) =>
         {
-            if (target.IsJson)
+            if (target.Parsed.GetValue(commands))
+                await PrintCommandsAsync(target, cancelled);
+            else if (target.IsJson)
                 DataOutput.WriteLine(StateMachineJson.Of(target.Info));
             else
                 PrintDetails(target.Info);
-            return Task.CompletedTask;
         });
+    }
 
     private static Command Repair()
     {
         var yes = Flag.Switch("--yes", "Do not ask for confirmation");
-        var keep = new Option<string>("--keep")
+        var keep = Flag.Optional<string?>("--keep", "COPY", "Replace the state of all copies with that of this open copy");
+        var fail = Flag.Optional<string?>("--fail", "COMMAND", "Fail a command that no copy can apply, as POSITION.INDEX");
+        var resetTime = Flag.Switch("--reset-time", "Set the time of commands back to the cluster's time");
+        const string Description = "Repair copies that differ, have stopped at a command, or whose time is ahead.";
+        return ForOne("repair", Description, [keep, fail, resetTime, yes], async (target, cancelled) =>
         {
-            Description = "Open copy whose state is right",
-            HelpName = "COPY",
-            Required = true,
-        };
-        return ForOne("repair", "Replace the state of all copies with that of one copy.", [keep, yes], async (target, cancelled) =>
-        {
-            string copy = target.Parsed.GetValue(keep)!;
-            if (!target.Parsed.GetValue(yes))
-                UserConfirmation.Require(
-                    $"All other copies of {target} discard their state, and load that of {copy}. ",
-                    "nothing was changed"
-                );
-            await target.Group.RepairStateMachineAsync(target.Info.Name, copy, cancelled);
+            var (parsed, name) = (target.Parsed, target.Info.Name);
+            switch (parsed.GetValue(keep), parsed.GetValue(fail), parsed.GetValue(resetTime))
+            {
+                case ({ } copy, null, false):
+                    Confirm($"All other copies of {target} discard their state, and load that of {copy}. ");
+                    await target.Group.RepairStateMachineAsync(name, copy, cancelled);
+                    break;
+                case (null, { } text, false):
+                    var command = ParseCommand(text);
+                    Console.Error.WriteLine(UnreachableWarning);
+                    Confirm($"All copies of {target} load their state again without command {command}. ");
+                    await target.Group.FailStateMachineCommandAsync(name, command.Position, command.Index, cancelled);
+                    break;
+                case (null, null, true):
+                    Confirm($"The next commands of {target} may get an earlier time than the previous ones. ");
+                    await target.Group.ResetStateMachineTimeAsync(name, cancelled);
+                    break;
+                default:
+                    throw new CommandException("pass exactly one of --keep, --fail and --reset-time");
+            }
             target.Report("repaired");
+
+            void Confirm(string effect)
+            {
+                if (!parsed.GetValue(yes))
+                    UserConfirmation.Require(effect, "nothing was changed");
+            }
         });
+    }
+
+    private static CommandId ParseCommand(string text) =>
+        text.Split('.') is [var first, var second]
+        && long.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out long position)
+        && int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out int index)
+            ? new(position, index)
+            : throw new CommandException($"--fail: '{text}' is not allowed; it must be a record's position and an index, such as 1207.0");
+
+    private static async Task PrintCommandsAsync(Target target, CancellationToken cancelled)
+    {
+        long snapshot = target.Info.Snapshots is [.., var newest] ? newest.Position : 0;
+        var log = new MachineStore(target.Group, target.Info.Name).Log;
+        for (long position = snapshot + 1; position <= target.Info.LastPosition; position++)
+            if (await log.GetAsync(position, cancelled) is { } record)
+                foreach (var (index, command) in MachineRecord.Parse(record.Value).Commands.Index())
+                    PrintCommand(new(position, index), JsonLine.TimeOf(record.Time), Encoding.UTF8.GetString(command.Span), target.IsJson);
+    }
+
+    private static void PrintCommand(CommandId id, string time, string text, bool isJson)
+    {
+        if (!isJson)
+            Print($"{id}  {time}  {text}");
+        else
+            DataOutput.WriteLine(json =>
+            {
+                json.WriteString("command", id.ToString());
+                json.WriteString("time", time);
+                json.WriteString("text", text);
+            });
     }
 
     private static Command Delete()
@@ -97,6 +156,7 @@ internal static class StateMachineCommand
     {
         string state =
             machine.Mismatch is not null ? "THE COPIES DIFFER"
+            : machine.Problem is not null ? "STOPPED"
             : machine.Copies.Any(static copy => copy.Problem is not null) ? "a copy has a problem"
             : "ok";
         Print($"{machine.Name}: {state}; position {machine.LastPosition}, open copies {machine.Copies.Count}");
@@ -107,6 +167,8 @@ internal static class StateMachineCommand
         PrintSummary(machine);
         if (machine.Mismatch is { } mismatch)
             Print($"  mismatch  {mismatch} Correct the cause, and run `quorate state-machine repair` with --keep COPY.");
+        if (machine.Problem is { } stopped)
+            Print($"  stopped   {stopped}");
         foreach (var copy in machine.Copies)
         {
             Print($"  copy      {copy.Name}: version {copy.Version}, compared at position {copy.ComparedPosition}");

@@ -1,3 +1,4 @@
+using Quorate.Client.StateMachines;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -26,6 +27,8 @@ internal static class PrimitiveDeletion
         var row = await new ConnectedGroups(client).GetAsync(group.Name, cancellationToken).ConfigureAwait(false);
         if (row?.Protocol == GroupRow.Gossip)
             return await RunAsync(new ConnectedGossip(client, group.Name), kind, name, cancellationToken).ConfigureAwait(false);
+        if (MachineStore.OwnerOf(kind, name) is { } machine)
+            return await DeleteMachineAsync(group, new(group, machine), cancellationToken).ConfigureAwait(false);
         if (KindNames.CodeOf(kind, isGossip: false) is not { } code)
             return false;
         var rows = group.RowsOf(code, name).WithReads(ReadConsistency.Linearizable).InThisCluster();
@@ -86,6 +89,15 @@ internal static class PrimitiveDeletion
             return hadData;
         var rows = group.RowsOf((PrimitiveKind)kind, name).InThisCluster();
         return await rows.RemoveAsync([], [], Verb, cancellationToken).ConfigureAwait(false) > 0 || hadData;
+    }
+
+    /// <summary>Deletes all parts of a state machine, because no copy could open the rest.</summary>
+    private static async Task<bool> DeleteMachineAsync(ConnectedGroup group, MachineStore machine, CancellationToken cancellationToken)
+    {
+        bool hadCatalog = await machine.DeleteSnapshotsAsync(cancellationToken).ConfigureAwait(false);
+        await machine.Log.DeleteAsync(cancellationToken).ConfigureAwait(false);
+        var log = group.RowsOf(PrimitiveKind.Log, machine.Log.Name).InThisCluster();
+        return await log.RemoveAsync([], [], Verb, cancellationToken).ConfigureAwait(false) > 0 || hadCatalog;
     }
 
     /// <summary>A wait queue without requests has no rows. Nothing is written, so a request that arrives meanwhile is unaffected.</summary>

@@ -16,15 +16,15 @@ internal sealed class PendingCommand(ReadOnlyMemory<byte> bytes, object? decoded
 }
 
 /// <summary>Appends a copy's commands in order. Those that arrive before a record is applied share the next one.</summary>
-internal sealed class CommandSender(MachineCopy copy)
+internal sealed class CommandSender(MachineCopy copy, CopyRoster roster, MachineUpkeep upkeep)
 {
     private const int RecordBytes = 64 * 1024;
+
+    /// <summary>Another copy can hold the lock, or fill the log again before this one has used the freed memory.</summary>
+    private const int AttemptsWhenFull = 4;
     private readonly Channel<PendingCommand> _queue = Channel.CreateUnbounded<PendingCommand>(
         new() { SingleReader = true, AllowSynchronousContinuations = true }
     );
-
-    /// <summary>Gets whether an append has succeeded, which proves that the user may write.</summary>
-    public bool HasWritten { get; private set; }
 
     public void Enqueue(PendingCommand command) =>
         ObjectDisposedException.ThrowIf(!_queue.Writer.TryWrite(command), typeof(QuorateStateMachine<>));
@@ -49,8 +49,6 @@ internal sealed class CommandSender(MachineCopy copy)
             }
             catch (Exception failure)
             {
-                if (commands is not [] && failure is QuorateUnavailableException { IsFull: true })
-                    copy.NeedsSpace = true;
                 // Commands behind an outage would otherwise wait for one timeout per record.
                 if (commands is [] || failure is QuorateUnavailableException { IsOutage: true })
                     Take(commands, long.MaxValue);
@@ -66,24 +64,30 @@ internal sealed class CommandSender(MachineCopy copy)
                 into.Add(next);
     }
 
-    private Task<long> AppendAsync(Guid id, List<PendingCommand> commands, MachineState state)
+    private async Task<long> AppendAsync(Guid id, List<PendingCommand> commands, MachineState state)
     {
-        var record = new MachineRecord(
-            id,
-            state.Version > 0 ? state.Version : copy.Class.Version,
-            copy.Store.Client.TestTime,
-            copy.Class.Build
-        );
+        int version = await roster.ChooseVersionAsync(state).ConfigureAwait(false);
+        var record = new MachineRecord(id, version, copy.Store.Client.TestTime, copy.Class.Build);
         record.Commands.AddRange(commands.Select(static command => command.Bytes));
         copy.Sent[id] = commands;
-        return copy.Store.Log.AppendAsync(record.ToBytes());
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await copy.Store.Log.AppendAsync(record.ToBytes()).ConfigureAwait(false);
+            }
+            catch (QuorateUnavailableException refusal) when (refusal.IsFull && attempt < AttemptsWhenFull)
+            {
+                if (!await upkeep.TryFreeMemoryAsync().ConfigureAwait(false))
+                    throw;
+            }
+        }
     }
 
     /// <summary>Returns the outcomes once local queries see the commands.</summary>
     private async Task CompleteAsync(Guid id, List<PendingCommand> commands, MachineState state, long position)
     {
-        HasWritten = true;
-        copy.NeedsSpace = false;
+        (copy.HasWritten, copy.HasSeenCommand, copy.NeedsSpace) = (true, true, false);
         try
         {
             if (!await copy.ReachesAsync(state, position, CancellationToken.None).ConfigureAwait(false) || commands[^1].Outcome is null)

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Quorate.Client.StateMachines;
 
 /// <summary>Registers a copy, and knows what the other open copies can read (state-machines.md §6).</summary>
-internal sealed class CopyRoster(MachineCopy copy, CommandSender sender) : IAsyncDisposable
+internal sealed class CopyRoster(MachineCopy copy) : IAsyncDisposable
 {
     private const int ReconnectMilliseconds = 60_000;
     private QuorateRegistration<byte[]>? _registration;
@@ -16,11 +16,23 @@ internal sealed class CopyRoster(MachineCopy copy, CommandSender sender) : IAsyn
     public List<CopyEntry> Others { get; private set; } = [];
 
     /// <summary>Gets whether the user may only read. Further attempts to write would fill the audit log.</summary>
-    public bool IsReadOnly => _wasDenied && !sender.HasWritten;
+    public bool IsReadOnly => _wasDenied && !copy.HasWritten;
+
+    /// <summary>Gets whether a copy of a lower version is open, or may reconnect.</summary>
+    public bool HasOlderCopy => Others.Exists(other => other.Copy.Version < copy.Class.Version);
 
     /// <summary>Returns the highest version that all copies have, apart from those that have stopped at the current one.</summary>
-    public int CommonVersion(int current) =>
-        Others.Select(static other => other.Copy.Version).Where(version => version >= current).Append(copy.Class.Version).Min();
+    public int CommonVersion(int current) => CommonVersion(current, Others);
+
+    /// <summary>Returns the version of a record with commands. A machine that no class has used has no release to roll back to.</summary>
+    public async ValueTask<int> ChooseVersionAsync(MachineState state)
+    {
+        int current = state.Version;
+        bool mayRaise = current < copy.Class.Version && (copy.HasStarted || state is { LoadedAt: 0, Position: <= 1 });
+        return mayRaise && CommonVersion(current) > current
+            ? CommonVersion(current, [.. Others, .. await copy.Store.ReadCopiesAsync(CancellationToken.None).ConfigureAwait(false)])
+            : current;
+    }
 
     public async Task RefreshAsync(CancellationToken token)
     {
@@ -41,7 +53,8 @@ internal sealed class CopyRoster(MachineCopy copy, CommandSender sender) : IAsyn
             new(copy.Name, copy.Class.Version, compared, copy.Problems.Summary),
             copy.Class.StateNames,
             copy.Class.CommandNames,
-            copy.Class.Build
+            copy.Class.Build,
+            copy.Progress
         );
         if (entry == _registered || IsReadOnly)
             return;
@@ -54,7 +67,7 @@ internal sealed class CopyRoster(MachineCopy copy, CommandSender sender) : IAsyn
                 await _registration.UpdateAsync(value, token).ConfigureAwait(false);
             (_registered, _entryVersion) = (entry, await ReadEntryVersionAsync(token).ConfigureAwait(false));
         }
-        catch (QuorateNotAllowedException) when (!sender.HasWritten)
+        catch (QuorateNotAllowedException) when (!copy.HasWritten)
         {
             _wasDenied = true;
         }
@@ -89,6 +102,9 @@ internal sealed class CopyRoster(MachineCopy copy, CommandSender sender) : IAsyn
     }
 
     public ValueTask DisposeAsync() => _registration?.DisposeAsync() ?? default;
+
+    private int CommonVersion(int current, List<CopyEntry> others) =>
+        others.Select(static other => other.Copy.Version).Where(version => version >= current).Append(copy.Class.Version).Min();
 
     /// <summary>An outage that has ended this copy's session may have ended those of older copies, which a new version would stop.</summary>
     private async Task<bool> MayOthersReconnectAsync(CancellationToken token)

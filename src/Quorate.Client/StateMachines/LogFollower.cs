@@ -11,7 +11,16 @@ internal sealed class LogFollower(MachineCopy copy)
     private readonly Signal _reload = new();
     private int _failures;
 
-    public void Reload() => _reload.Raise();
+    /// <summary>Begins again because of a repair. A state that may contain a failed command stops serving at once.</summary>
+    public void Reload(MachineState state, Catalog catalog)
+    {
+        if (state.IsVoid)
+            return;
+        state.IsVoid = true;
+        if (catalog.Failed is not [])
+            copy.Publish(null);
+        _reload.Raise();
+    }
 
     public async Task RunAsync(CancellationToken closing)
     {
@@ -23,7 +32,21 @@ internal sealed class LogFollower(MachineCopy copy)
             var following = FollowOrFailAsync(run.Token);
             await Task.WhenAny(following, reload).ConfigureAwait(false);
             await run.CancelAsync().ConfigureAwait(false);
-            await following.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // canceled, or out of memory while reporting
+            await EndAsync(following).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Waits for a canceled run. Nothing can interrupt a command that does not return, so its state and thread are abandoned.</summary>
+    private async Task EndAsync(Task following)
+    {
+        while (!await Signal.WaitBrieflyAsync(following, CancellationToken.None).ConfigureAwait(false))
+        {
+            if (copy.Applying is not { IsStalled: true })
+                continue;
+            copy.Applying = null;
+            copy.Publish(null);
+            copy.Problems.Warn("has abandoned a command that does not return. Its thread keeps running until you restart the process.");
+            return;
         }
     }
 
@@ -46,7 +69,7 @@ internal sealed class LogFollower(MachineCopy copy)
 
     private void Fail(Exception failure)
     {
-        long? position = copy.Applying?.Position + 1;
+        var (position, command) = (copy.Applying?.Position + 1, copy.Applying?.Unfinished);
         copy.Applying = null;
         if (++_failures < QuietAttempts)
         {
@@ -59,8 +82,9 @@ internal sealed class LogFollower(MachineCopy copy)
             $"{(position is null ? "cannot be loaded" : $"has stopped at record {position}")} in copy {copy.Name}. {failure.Message}";
         if (failure is System.Text.Json.JsonException)
             text += " Nothing is skipped: run a release that can read this data.";
-        else if (position is not null && MachineState.IsShortage(failure))
-            text += " If no copy can apply that command, deploy a class that throws another exception for it.";
+        else if (command is not null && MachineState.IsShortage(failure))
+            text += " " + copy.AdviceFor(command);
+        copy.StoppedAt = command;
         copy.Problems.Set(Problem.Stopped, text, failure);
         text = $"The {_store} {text}";
         copy.Publish(null, () => failure is QuorateNotAllowedException ? new QuorateNotAllowedException(text, failure)
@@ -73,6 +97,7 @@ internal sealed class LogFollower(MachineCopy copy)
     {
         MachineState? state = null;
         long last = await _store.Log.GetLastPositionAsync(token).ConfigureAwait(false);
+        var trace = new LoadTrace(copy, last);
         if (last == 0)
             Publish(state = await LoadAsync(token).ConfigureAwait(false));
         else if (await _store.Log.GetAsync(last, token).ConfigureAwait(false) is null)
@@ -95,46 +120,58 @@ internal sealed class LogFollower(MachineCopy copy)
             }
             state.Cursor = next.Position;
             if (next.Change?.Position > state.Position)
-                Apply(state, next.Change);
-            if (state != copy.State && next.Change?.Position >= Math.Max(last, state.Position))
-                Publish(state);
+                await ApplyAsync(state, next.Change, trace, token).ConfigureAwait(false);
+            token.ThrowIfCancellationRequested(); // the state may have been abandoned
+            if (state == copy.State || !(next.Change?.Position >= Math.Max(last, state.Position)))
+                continue;
+            if ((await _store.ReadCatalogAsync(token).ConfigureAwait(false)).Voids(state))
+                return;
+            await trace.EndAsync(token).ConfigureAwait(false);
+            Publish(state);
         }
     }
 
     private void Publish(MachineState state)
     {
-        _failures = 0;
+        (_failures, copy.StoppedAt) = (0, null);
         copy.Publish(state);
         copy.Problems.Set(Problem.Stopped, null);
     }
 
-    private void Apply(MachineState state, Message<byte[]> message)
+    private Task ApplyAsync(MachineState state, Message<byte[]> message, LoadTrace trace, CancellationToken token)
     {
         var record = MachineRecord.Parse(message.Value);
         CheckVersion(record.Version);
-        state.Apply(message, record, copy.Sent.GetValueOrDefault(record.Id));
         if (state != copy.State)
-        {
-            if (record.Build is { } build && build != copy.Class.Build)
-                state.Unconfirmed = message.Position;
-            return;
-        }
+            return RepeatAsync(state, message, record, trace, token);
+        copy.HasSeenCommand |= record.Commands is not [];
+        state.Apply(message, record, copy.Sent.GetValueOrDefault(record.Id), ..);
         copy.Changed.Raise();
         if (record.Commands is [] || state.TailBytes >= state.TailLimit)
             copy.UpkeepDue.Raise();
+        return Task.CompletedTask;
+    }
+
+    private Task RepeatAsync(MachineState state, Message<byte[]> message, MachineRecord record, LoadTrace trace, CancellationToken token)
+    {
+        if (record.Build is { } build && build != copy.Class.Build)
+            state.Unconfirmed = message.Position;
+        var callers = copy.Sent.GetValueOrDefault(record.Id);
+        return trace.ApplyAsync(message.Position, record.Commands.Count, part => state.Apply(message, record, callers, part), token);
     }
 
     private async Task<MachineState> LoadAsync(CancellationToken token)
     {
-        var start = await FindStartAsync(token).ConfigureAwait(false);
+        var catalog = await _store.ReadCatalogAsync(token).ConfigureAwait(false);
+        var start = await FindStartAsync(catalog, token).ConfigureAwait(false);
         copy.Problems.Set(Problem.NotRepeatable, null);
-        return copy.Applying = new(copy.Class, start, copy.Name, copy.Problems);
+        copy.Problems.Set(Problem.TimeAhead, null);
+        return copy.Applying = new(copy.Class, start, catalog.Failed, copy.Name, copy.Problems);
     }
 
-    private async Task<Checkpoint> FindStartAsync(CancellationToken token)
+    private async Task<Checkpoint> FindStartAsync(Catalog catalog, CancellationToken token)
     {
-        var catalog = await _store.ReadCatalogAsync(token).ConfigureAwait(false);
-        foreach (var snapshot in catalog.Snapshots.Where(one => one.Position >= catalog.RepairedAt).Reverse())
+        foreach (var snapshot in catalog.Snapshots.Where(one => one.Position >= catalog.ValidFrom).Reverse())
         {
             CheckVersion(snapshot.Version);
             if (
@@ -146,8 +183,7 @@ internal sealed class LogFollower(MachineCopy copy)
                 copy.Problems.Warn($"cannot use its snapshot at position {snapshot.Position}, which is damaged or was just removed.");
         }
         bool isNew = catalog.Snapshots is [] && await _store.Log.GetLastPositionAsync(token).ConfigureAwait(false) == 0;
-        return
-            isNew || (catalog.Snapshots is [] or [{ Position: 1 }] && await _store.Log.GetAsync(1, token).ConfigureAwait(false) is not null)
+        return catalog.AllowsInitialState && (isNew || await _store.Log.GetAsync(1, token).ConfigureAwait(false) is not null)
             ? new(new(0, default, default, 0, 0, "", copy.Name), copy.Class.Initial)
             : throw Damaged();
     }

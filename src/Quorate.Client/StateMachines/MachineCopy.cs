@@ -4,11 +4,9 @@ using System.Security.Cryptography;
 namespace Quorate.Client.StateMachines;
 
 /// <summary>Holds the state that callers see, and lets them wait for it. <see cref="LogFollower"/> advances and replaces that state.</summary>
-internal sealed class MachineCopy(MachineStore store, MachineClass type)
+/// <param name="hostStarted">The token that a host cancels when it has started, or null outside a host.</param>
+internal sealed class MachineCopy(MachineStore store, MachineClass type, CancellationToken? hostStarted)
 {
-    public const string StalledText =
-        "has been applying one command for more than 30 s. Look for a command or query that does not return, and deploy a class "
-        + "that throws an exception instead.";
     private volatile MachineState? _state;
     private volatile Func<Exception>? _failure;
     private volatile bool _isClosed;
@@ -40,6 +38,29 @@ internal sealed class MachineCopy(MachineStore store, MachineClass type)
     /// <summary>Gets or sets whether a full cluster has refused a command since this copy last tried to free memory.</summary>
     public bool NeedsSpace { get; set; }
 
+    /// <summary>Gets whether the application has started, so that a failed start can no longer cause a rollback.</summary>
+    public bool HasStarted => hostStarted?.IsCancellationRequested ?? true;
+
+    /// <summary>Gets or sets whether an append has succeeded, which proves that the user may write.</summary>
+    public bool HasWritten { get; set; }
+
+    /// <summary>Gets or sets whether any copy has sent a command since this one was loaded.</summary>
+    public bool HasSeenCommand { get; set; }
+
+    /// <summary>Gets or sets the command at which loading has repeatedly failed.</summary>
+    public CommandId? StoppedAt { get; set; }
+
+    public CopyProgress Progress =>
+        Applying is { IsStalled: true } stalled ? new(Serves: false, stalled.Unfinished) : new(State is not null, StoppedAt);
+
+    /// <summary>Describes the record that does not finish, or returns null if there is none.</summary>
+    public string? DescribeStall() =>
+        Applying is not { IsStalled: true } stalled ? null
+        : stalled.Unfinished is not { } command ? "has been applying one record for more than 30 s. Look for a query that does not return."
+        : $"has been applying command {command} for more than 30 s. Look for a command or query that does not return. {AdviceFor(command)}";
+
+    public string AdviceFor(CommandId command) => $"If no copy can apply that command, run {Problems.RepairWith($"--fail {command}")}.";
+
     /// <summary>Replaces the state. Without one, calls throw the failure, or wait if there is none.</summary>
     public void Publish(MachineState? state, Func<Exception>? failure = null)
     {
@@ -60,8 +81,8 @@ internal sealed class MachineCopy(MachineStore store, MachineClass type)
         ObjectDisposedException.ThrowIf(_isClosed, typeof(QuorateStateMachine<>));
         if (_failure is { } create)
             throw create();
-        if (Applying is { IsStalled: true })
-            throw new QuorateUnavailableException($"The {store} {StalledText}");
+        if (DescribeStall() is { } stall)
+            throw new QuorateUnavailableException($"The {store} {stall}");
     }
 
     /// <summary>Returns a state with every record that was appended before this call.</summary>

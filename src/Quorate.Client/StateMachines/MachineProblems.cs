@@ -9,6 +9,7 @@ internal enum Problem
     NotEncoded,
     NotStored,
     NotCompared,
+    TimeAhead,
 }
 
 /// <summary>Keeps the current problems of one copy, and reports each one once in the client's log and health.</summary>
@@ -18,6 +19,12 @@ internal sealed class MachineProblems(MachineStore store) : IDisposable
     private bool _isDisposed;
 
     public string? Summary { get; private set; }
+
+    /// <summary>Gets whether a problem concerns the state or its snapshots.</summary>
+    public bool AffectsState { get; private set; }
+
+    /// <summary>Returns the command line of a repair.</summary>
+    public string RepairWith(string option) => $"`quorate state-machine repair {store.Arguments} {option}`";
 
     public void Warn(string text) => store.Client.LogWarning($"The {store} {text}");
 
@@ -30,6 +37,7 @@ internal sealed class MachineProblems(MachineStore store) : IDisposable
                 ended.Report.Dispose();
             else if (text is not null && !_isDisposed && !_current.ContainsKey(kind))
                 _current[kind] = ($"The {store} {text}", store.Client.ReportProblem($"The {store} {text}", cause));
+            AffectsState = _current.Count > (_current.ContainsKey(Problem.TimeAhead) ? 1 : 0);
             Summary = _current.Count == 0 ? null : string.Join(' ', _current.Values.Select(static problem => problem.Text));
         }
     }

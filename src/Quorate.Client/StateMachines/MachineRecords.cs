@@ -11,6 +11,9 @@ internal sealed record MachineRecord(Guid Id, int Version, DateTimeOffset? TestT
 {
     public const int MaxCommandBytes = 1 << 20;
 
+    /// <summary>Gets whether the machine continues from this record's time, even if that is before an earlier record's.</summary>
+    public bool? ResetsTime { get; init; }
+
     [JsonIgnore]
     public List<ReadOnlyMemory<byte>> Commands { get; } = [];
 
@@ -52,17 +55,25 @@ internal sealed record Checkpoint(StateMachineSnapshot Info, ReadOnlyMemory<byte
     public static string HashOf(ReadOnlyMemory<byte> bytes) => Convert.ToHexString(SHA256.HashData(bytes.Span));
 }
 
-/// <summary>Lists the complete snapshots, oldest first.</summary>
-/// <param name="RepairedAt">The position of the last repair's snapshot. States that began before it are void.</param>
-/// <param name="CopyToKeep">The copy that should repair the machine.</param>
-internal sealed record Catalog(StateMachineSnapshot[] Snapshots, long RepairedAt = 0, string? Mismatch = null, string? CopyToKeep = null)
+/// <summary>Identifies a command by the position of its record, and its index in that record.</summary>
+internal sealed record CommandId(long Position, int Index)
 {
-    [JsonIgnore]
-    public long Position => Snapshots is [.., var newest] ? newest.Position : 0;
+    public bool IsAfter(CommandId other) => (Position, Index).CompareTo((other.Position, other.Index)) > 0;
+
+    public override string ToString() => FormattableString.Invariant($"{Position}.{Index}");
 }
 
 /// <summary>The registration of an open copy, with the names of the fields and types that it can read.</summary>
-internal sealed record CopyEntry(StateMachineCopy Copy, string StateNames, string CommandNames, int Build);
+/// <param name="Progress">Release 0.4.0 does not report it.</param>
+internal sealed record CopyEntry(StateMachineCopy Copy, string StateNames, string CommandNames, int Build, CopyProgress? Progress = null)
+{
+    /// <summary>Gets whether the copy returns results, so that it may have applied any command in the log.</summary>
+    [JsonIgnore]
+    public bool Serves => Progress?.Serves ?? Copy.Problem is null;
+}
+
+/// <summary>Tells whether a copy has a state that follows the log, or at which command it has stopped.</summary>
+internal sealed record CopyProgress(bool Serves, CommandId? StoppedAt);
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(MachineRecord))]

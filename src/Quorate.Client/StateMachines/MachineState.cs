@@ -4,7 +4,7 @@ using System.Diagnostics;
 namespace Quorate.Client.StateMachines;
 
 /// <summary>Applies records to the application's object (state-machines.md §4). One task applies, and any thread may query.</summary>
-internal sealed class MachineState(MachineClass type, Checkpoint start, string copyName, MachineProblems problems)
+internal sealed class MachineState(MachineClass type, Checkpoint start, CommandId[] failed, string copyName, MachineProblems problems)
 {
     private const int MinTailBytes = 1 << 20;
     private const int MaxVerifiedBytes = 256 * 1024;
@@ -13,6 +13,9 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
 
     /// <summary>All copies must use the same value, because decoding can change the later order of a dictionary.</summary>
     private const int RepeatsPerBase = 4096;
+
+    /// <summary>A new leader's clock can be somewhat behind that of the previous one.</summary>
+    private static readonly TimeSpan s_maxTimeAhead = TimeSpan.FromMinutes(1);
 
     [ThreadStatic]
     private static bool s_isApplying;
@@ -29,7 +32,9 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
     private DateTimeOffset _time = start.Info.Time;
     private long _position = start.Info.Position;
     private long _applyingSince;
+    private int _index = -1;
     private bool _hasWarnedOfUndo;
+    private bool _isTimeAhead;
 
     public static bool IsApplying => s_isApplying;
 
@@ -37,6 +42,15 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
 
     /// <summary>Gets the position of the snapshot that this state was loaded from.</summary>
     public long LoadedAt { get; } = start.Info.Position;
+
+    /// <summary>Gets the commands that this state does not apply, because an operator has failed them.</summary>
+    public CommandId[] Failed => failed;
+
+    /// <summary>Gets the command that was begun and has not returned, if there is one.</summary>
+    public CommandId? Unfinished => Volatile.Read(ref _index) is >= 0 and var index ? new(Position + 1, index) : null;
+
+    /// <summary>Gets or sets whether this state is being replaced because of a repair.</summary>
+    public bool IsVoid { get; set; }
 
     /// <summary>Gets or sets the position with which a read detects that the log was replaced.</summary>
     public WatchPosition? Cursor { get; set; }
@@ -101,17 +115,21 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
 
     /// <summary>Applies the next record. If this throws, the state must be discarded.</summary>
     /// <param name="callers">The calls that wait for the record's commands, if this copy sent them.</param>
-    public void Apply(Message<byte[]> message, MachineRecord record, List<PendingCommand>? callers)
+    /// <param name="part">The commands to apply now. The parts of a record must be consecutive.</param>
+    public void Apply(Message<byte[]> message, MachineRecord record, List<PendingCommand>? callers, Range part)
     {
         (s_isApplying, _applyingSince) = (true, Stopwatch.GetTimestamp());
         try
         {
             Version = Math.Max(Version, record.Version);
-            if ((record.TestTime ?? message.Time) is var time && time > _time)
-                _time = time;
+            AdvanceTime(record.TestTime ?? message.Time, record.ResetsTime is true);
             record = record with { Version = Version, TestTime = _time };
-            for (int index = 0; index < record.Commands.Count; index++)
-                Apply(record, index, callers?[index]);
+            int end = part.End.GetOffset(record.Commands.Count);
+            for (_index = part.Start.Value; _index < end; _index++)
+                Apply(record, _index, callers?[_index]);
+            _index = -1;
+            if (end < record.Commands.Count)
+                return;
             if (record.Commands is [])
                 TakeCheckpoint(message.Position, record.Id);
             else
@@ -127,8 +145,26 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
     private static StateMachineContext ContextOf(MachineRecord record, int index) =>
         new(record.TestTime!.Value, record.Version, record.Id) { Index = index };
 
+    private void AdvanceTime(DateTimeOffset time, bool resets)
+    {
+        if (time > _time || resets)
+            _time = time;
+        if (_isTimeAhead == _time - time > s_maxTimeAhead)
+            return;
+        _isTimeAhead = !_isTimeAhead;
+        string text =
+            $"gives its commands the time {_time:u}, but the cluster's time is {time:u}. The time never falls, and a member's clock was "
+            + $"ahead. If the clocks are right now, run {problems.RepairWith("--reset-time")}.";
+        problems.Set(Problem.TimeAhead, _isTimeAhead ? text : null);
+    }
+
     private void Apply(MachineRecord record, int index, PendingCommand? caller)
     {
+        if (failed is not [] && failed.Contains(Unfinished))
+        {
+            caller?.Outcome = (null, new QuorateException($"An operator has failed command {Unfinished}, so it had no effect."));
+            return;
+        }
         object command = caller?.Decoded ?? type.Commands.Decode(record.Commands[index].Span)!;
         lock (_gate)
         {
@@ -147,6 +183,11 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
             object? result = type.Apply(state, command, context);
             _object = state;
             caller?.Outcome = (type.CopyResult(command, result), null);
+        }
+        catch (StateMachineRefusalException refusal) when (_object is null)
+        {
+            _object = state;
+            caller?.Outcome = (null, refusal);
         }
         catch (Exception failure) when (!IsShortage(failure))
         {
@@ -172,7 +213,7 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
         _hasWarnedOfUndo = true;
         problems.Warn(
             $"paused for {Stopwatch.GetElapsedTime(_applyingSince).TotalMilliseconds:0} ms to undo a {command.GetType().Name} that threw an "
-                + "exception. Return expected refusals as results, which need no undo."
+                + "exception. Return expected refusals as results, or throw StateMachineRefusalException. Neither needs an undo."
         );
     }
 
@@ -180,8 +221,20 @@ internal sealed class MachineState(MachineClass type, Checkpoint start, string c
     {
         object state = type.State.Decode(_base.Span)!;
         foreach (var (record, index) in _tail)
-            type.Apply(state, type.Commands.Decode(record.Commands[index].Span)!, ContextOf(record, index));
+            Repeat(state, type.Commands.Decode(record.Commands[index].Span)!, ContextOf(record, index));
         return state;
+    }
+
+    private void Repeat(object state, object command, StateMachineContext context)
+    {
+        try
+        {
+            type.Apply(state, command, context);
+        }
+        catch (StateMachineRefusalException)
+        {
+            // The caller received the refusal when the command was first applied.
+        }
     }
 
     private void TakeCheckpoint(long position, Guid id)

@@ -8,13 +8,11 @@ namespace Quorate.Client.StateMachines;
 internal sealed class MachineStore
 {
     public const string Suffix = ":state-machine";
+    public const string ReserveSuffix = ":use-reserve";
     private const int PieceBytes = 512 * 1024;
     private readonly QuorateGroup _group;
     private readonly QuorateVariable<byte[]> _catalog;
     private readonly QuorateMap<string, byte[]> _pieces;
-
-    /// <summary>Keeps map entries in the log's partition, also in a group that is partitioned by key.</summary>
-    private readonly string _tag;
 
     public MachineStore(QuorateGroup group, string name, ExclusiveGrant? fence = null)
     {
@@ -25,9 +23,9 @@ internal sealed class MachineStore
                 "The name must not be empty, start with a colon, or have braces, quotes or control characters.",
                 nameof(name)
             );
-        (_group, Name, _tag) = (group, name, $"{{{name.Split(':')[0]}}}");
+        (_group, Name) = (group, name);
         Log = View(group.GetLog<byte[]>(name + Suffix));
-        Copies = View(group.GetMap<string, byte[]>(name + Suffix + ":use-reserve"));
+        Copies = View(group.GetMap<string, byte[]>(name + Suffix + ReserveSuffix));
         _catalog = View(group.GetVariable<byte[]>(Copies.Name));
         _pieces = View(group.GetMap<string, byte[]>(Log.Name));
 
@@ -51,15 +49,38 @@ internal sealed class MachineStore
     public static string? NameOf(string log) =>
         log.EndsWith(Suffix, StringComparison.Ordinal) && log[..^Suffix.Length] is var name && IsValid(name) ? name : null;
 
+    /// <summary>Returns the machine whose parts have this name, or null.</summary>
+    public static string? OwnerOf(string part) =>
+        NameOf(part.EndsWith(ReserveSuffix, StringComparison.Ordinal) ? part[..^ReserveSuffix.Length] : part);
+
+    /// <summary>Returns the machine that a primitive stores data of, or null.</summary>
+    public static string? OwnerOf(QuoratePrimitiveKind kind, string name) =>
+        kind switch
+        {
+            QuoratePrimitiveKind.Log => NameOf(name),
+            QuoratePrimitiveKind.Map => OwnerOf(name),
+            QuoratePrimitiveKind.Variable when name.EndsWith(ReserveSuffix, StringComparison.Ordinal) => OwnerOf(name),
+            _ => null,
+        };
+
+    /// <summary>Returns the keys of a snapshot's pieces.</summary>
+    public static IEnumerable<string> KeysOf(string name, StateMachineSnapshot snapshot)
+    {
+        for (long offset = 0; offset < snapshot.Bytes; offset += PieceBytes)
+            yield return KeyOf(name, snapshot.Position, offset);
+    }
+
     public MachineStore FencedBy(ExclusiveGrant grant) => new(_group, Name, grant);
 
-    public async Task<Catalog> ReadCatalogAsync(CancellationToken token) => Parse(await _catalog.GetAsync(token).ConfigureAwait(false));
+    public async Task<Catalog> ReadCatalogAsync(CancellationToken token) =>
+        Catalog.Parse((await _catalog.GetAsync(token).ConfigureAwait(false))?.Value);
+
+    public IAsyncEnumerable<object?> FollowCatalogAsync(CancellationToken token) => _catalog.FollowAsync(token);
 
     public async Task<Catalog> UpdateCatalogAsync(Func<Catalog, Catalog> change, CancellationToken token)
     {
-        return Parse(await _catalog.UpdateAsync(Change, token).ConfigureAwait(false));
-
-        byte[] Change(Versioned<byte[]>? stored) => JsonSerializer.SerializeToUtf8Bytes(change(Parse(stored)), MachineJson.Default.Catalog);
+        var written = await _catalog.UpdateAsync(stored => change(Catalog.Parse(stored?.Value)).ToBytes(), token).ConfigureAwait(false);
+        return Catalog.Parse(written.Value);
     }
 
     public async Task<List<CopyEntry>> ReadCopiesAsync(CancellationToken token)
@@ -103,6 +124,20 @@ internal sealed class MachineStore
         }
     }
 
+    /// <summary>Determines whether the members use less than 80% of their budgets, with a write whose condition never holds.</summary>
+    public async Task<bool> HasHeadroomAsync(CancellationToken token)
+    {
+        try
+        {
+            await _group.GetVariable<byte[]>(Log.Name + ":leave-headroom").TryUpdateAsync([], long.MaxValue, token).ConfigureAwait(false);
+            return true;
+        }
+        catch (QuorateUnavailableException refusal) when (refusal.IsFull)
+        {
+            return false;
+        }
+    }
+
     public Task RemovePiecesAfterAsync(long position, CancellationToken token) => _pieces.From(KeyOf(position + 1, 0)).DeleteAsync(token);
 
     /// <summary>Removes the older snapshots and records. The catalog changes last, so that an interrupted removal is repeated.</summary>
@@ -117,19 +152,25 @@ internal sealed class MachineStore
             .ConfigureAwait(false);
     }
 
-    public async Task DeleteAsync(CancellationToken token)
+    /// <summary>Deletes the snapshots and the catalog of a machine that has no open copy. The caller then purges the log.</summary>
+    /// <returns><see langword="false"/> if there was no catalog.</returns>
+    public async Task<bool> DeleteSnapshotsAsync(CancellationToken token)
     {
+        if (await ReadCopiesAsync(token).ConfigureAwait(false) is [{ Copy: var open }, ..])
+            throw new PrimitiveInUseException($"Cannot delete {this}: copy {open.Name} is open. Close all copies first.");
+        bool exists = await _catalog.GetAsync(token).ConfigureAwait(false) is not null;
         await _pieces.DeleteAsync(token).ConfigureAwait(false);
         await _catalog.DeleteAsync(token).ConfigureAwait(false);
-        await _group.PurgePrimitiveAsync(QuoratePrimitiveKind.Log, Log.Name, token).ConfigureAwait(false);
+        return exists;
     }
 
     public override string ToString() => $"state machine \"{Name}\"";
 
     private static bool IsValid(string name) => name is [not ':', ..] && !name.Any(static c => c is '{' or '}' or '"' || char.IsControl(c));
 
-    private static Catalog Parse(Versioned<byte[]>? stored) =>
-        stored is null ? new([]) : JsonSerializer.Deserialize(stored.Value, MachineJson.Default.Catalog)!;
+    /// <summary>The tag in braces keeps the entries in the log's partition, also in a group that is partitioned by key.</summary>
+    private static string KeyOf(string name, long position, long offset) =>
+        string.Create(CultureInfo.InvariantCulture, $"{{{name.Split(':')[0]}}}{position:D19}/{offset:D10}");
 
-    private string KeyOf(long position, int offset) => string.Create(CultureInfo.InvariantCulture, $"{_tag}{position:D19}/{offset:D10}");
+    private string KeyOf(long position, int offset) => KeyOf(Name, position, offset);
 }

@@ -3,40 +3,54 @@ namespace Quorate.Client.StateMachines;
 /// <summary>Runs a copy's comparisons, registration and snapshots, one round at a time.</summary>
 internal sealed class MachineUpkeep
 {
+    private static readonly TimeSpan s_freeTimeout = TimeSpan.FromSeconds(10);
     private readonly MachineCopy _copy;
     private readonly CopyRoster _roster;
     private readonly LogFollower _follower;
+    private readonly MachineWatch _watch;
+    private readonly CancellationToken _closing;
     private readonly SnapshotComparer _comparer;
     private readonly SnapshotWriter _writer;
     private readonly TaskCompletionSource _firstRound = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _lastTurn = Task.CompletedTask;
-    private long _reloadedFor;
+
+    /// <summary>The catalog of the last comparison, or null if the next round must read the catalog and the registrations.</summary>
+    private Catalog? _catalog;
     private long _retryAt;
     private int _failures;
 
-    public MachineUpkeep(MachineCopy copy, CopyRoster roster, LogFollower follower)
+    public MachineUpkeep(MachineCopy copy, CopyRoster roster, LogFollower follower, MachineWatch watch, CancellationToken closing)
     {
-        (_copy, _roster, _follower) = (copy, roster, follower);
+        (_copy, _roster, _follower, _watch, _closing) = (copy, roster, follower, watch, closing);
         _comparer = new(copy, roster);
         _writer = new(copy, roster, _comparer);
     }
 
-    /// <summary>Gets the task that completes when a loaded copy has tried to register and to raise the version, or was refused.</summary>
+    /// <summary>Gets the task that completes when a loaded copy has tried to register and to create the machine, or was refused.</summary>
     public Task FirstRound => _firstRound.Task;
 
-    public async Task RunAsync(CancellationToken closing)
+    public async Task RunAsync()
     {
-        while (true)
+        for (var due = Task.CompletedTask; ; )
         {
-            var due = _copy.UpkeepDue.Next;
-            await InTurnAsync(() => TryRoundAsync(closing), closing).ConfigureAwait(false);
+            (var earlier, due) = (due, _copy.UpkeepDue.Next);
+            await InTurnAsync(() => TryRoundAsync(mustRead: earlier.IsCompleted, _closing), _closing).ConfigureAwait(false);
             if (FirstRound.IsCompleted)
-                await Task.Delay(_copy.Problems.Summary is null ? 20 : 500, closing).ConfigureAwait(false);
-            await Signal.WaitBrieflyAsync(due, closing).ConfigureAwait(false);
+                await Task.Delay(_copy.Problems.AffectsState ? 500 : 20, _closing).ConfigureAwait(false);
+            await Signal.WaitBrieflyAsync(due, _closing).ConfigureAwait(false);
         }
     }
 
-    public Task CheckpointAsync(CancellationToken token) => InTurnAsync(() => StoreAsync(isForced: true, token), token);
+    public Task CheckpointAsync(SnapshotReason reason, CancellationToken token) => InTurnAsync(() => StoreAsync(reason, token), token);
+
+    /// <summary>Trims the log after a full cluster has refused a command. Returns false if no snapshot can be stored.</summary>
+    public async Task<bool> TryFreeMemoryAsync()
+    {
+        _copy.NeedsSpace = true;
+        var round = InTurnAsync(() => TryRoundAsync(mustRead: false, _closing), _closing);
+        await round.WaitAsync(s_freeTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the round reports its own failure
+        return round.IsCompletedSuccessfully && _failures == 0;
+    }
 
     private async Task InTurnAsync(Func<Task> work, CancellationToken token)
     {
@@ -53,10 +67,12 @@ internal sealed class MachineUpkeep
         }
     }
 
-    private async Task TryRoundAsync(CancellationToken closing)
+    private async Task TryRoundAsync(bool mustRead, CancellationToken closing)
     {
         var state = _copy.State;
-        _copy.Problems.Set(Problem.Stalled, _copy.Applying is { IsStalled: true } ? MachineCopy.StalledText : null);
+        _copy.Problems.Set(Problem.Stalled, _copy.DescribeStall());
+        if (_watch.TakeChange() || mustRead || _roster.HasOlderCopy || !FirstRound.IsCompleted || !_comparer.Knows(state))
+            _catalog = null;
         try
         {
             await RoundAsync(state, closing).ConfigureAwait(false);
@@ -70,6 +86,7 @@ internal sealed class MachineUpkeep
         }
         catch (Exception failure) when (!closing.IsCancellationRequested && failure is not ObjectDisposedException)
         {
+            _catalog = null;
             if (state is not null && !IsInterruption(failure))
                 _copy.Problems.Set(Problem.NotCompared, $"cannot compare its copies. {failure.Message}", failure);
         }
@@ -87,36 +104,40 @@ internal sealed class MachineUpkeep
 
     private async Task RoundAsync(MachineState? state, CancellationToken token)
     {
+        var loaded = state ?? _copy.Applying;
+        var catalog = _catalog ??= await ReadAsync(state, token).ConfigureAwait(false);
+        await _roster.RegisterAsync(_comparer.Position, token).ConfigureAwait(false);
+        if (loaded is not null && catalog.Voids(loaded))
+            _follower.Reload(loaded, catalog);
+        else if (state is null)
+            return;
+        else if (_roster.IsReadOnly || !_writer.HasWork(state, catalog))
+            EndFailures();
+        else if (Environment.TickCount64 >= _retryAt)
+            await StoreAsync(SnapshotReason.Due, token).ConfigureAwait(false);
+    }
+
+    private async Task<Catalog> ReadAsync(MachineState? state, CancellationToken token)
+    {
         await _roster.RefreshAsync(token).ConfigureAwait(false);
         if (!FirstRound.IsCompleted)
             _roster.CheckFields();
-        var catalog = state is null ? null : await _comparer.CompareAsync(state, token).ConfigureAwait(false);
-        await _roster.RegisterAsync(_comparer.Position, token).ConfigureAwait(false);
-        if (state is null || catalog is null)
-            return;
-        if (state.LoadedAt < catalog.RepairedAt)
-        {
-            if (_reloadedFor != catalog.RepairedAt)
-                _follower.Reload();
-            _reloadedFor = catalog.RepairedAt;
-            return;
-        }
-        _reloadedFor = 0;
-        if (_roster.IsReadOnly || !_writer.HasWork(state, catalog))
-            EndFailures();
-        else if (Environment.TickCount64 >= _retryAt)
-            await StoreAsync(isForced: false, token).ConfigureAwait(false);
+        return await (state is null ? _copy.Store.ReadCatalogAsync(token) : _comparer.CompareAsync(state, token)).ConfigureAwait(false);
     }
 
-    private async Task StoreAsync(bool isForced, CancellationToken token)
+    private async Task StoreAsync(SnapshotReason reason, CancellationToken token)
     {
+        _catalog = null;
         try
         {
-            await _writer.RunAsync(isForced, token).ConfigureAwait(false);
+            await _writer.RunAsync(reason, token).ConfigureAwait(false);
             EndFailures();
         }
         catch (Exception failure)
-            when (!isForced && !IsInterruption(failure) && failure is not (OperationCanceledException or ObjectDisposedException))
+            when (reason == SnapshotReason.Due
+                && !IsInterruption(failure)
+                && failure is not (OperationCanceledException or ObjectDisposedException)
+            )
         {
             _retryAt = Environment.TickCount64 + (500 << Math.Min(_failures++, 5));
             _copy.Problems.Set(Problem.NotStored, $"cannot store a snapshot, so its log is not trimmed. {failure.Message}", failure);

@@ -20,17 +20,18 @@ internal sealed class OpenMachine<TState> : QuorateStateMachine<TState>, IDispos
     private int _isDisposed;
     private bool _hasTriedLastSnapshot;
 
-    public OpenMachine(MachineStore store)
+    public OpenMachine(MachineStore store, CancellationToken? hostStarted = null)
     {
-        _copy = new(store, s_class ??= new(typeof(TState)));
-        _sender = new(_copy);
-        _roster = new(_copy, _sender);
+        _copy = new(store, s_class ??= new(typeof(TState)), hostStarted);
+        _roster = new(_copy);
         var follower = new LogFollower(_copy);
-        _upkeep = new(_copy, _roster, follower);
+        var watch = new MachineWatch(_copy);
+        _upkeep = new(_copy, _roster, follower, watch, _closing.Token);
+        _sender = new(_copy, _roster, _upkeep);
         using (ExecutionContext.SuppressFlow())
         {
             _sending = Task.Run(_sender.RunAsync);
-            _running = Task.Run(() => RunAsync(follower));
+            _running = Task.Run(() => RunAsync(follower, watch));
         }
     }
 
@@ -109,8 +110,8 @@ internal sealed class OpenMachine<TState> : QuorateStateMachine<TState>, IDispos
     {
         ThrowIfInCommand();
         await OpenAsync(cancellationToken).ConfigureAwait(false);
-        await _upkeep.CheckpointAsync(cancellationToken).ConfigureAwait(false);
-        if (_copy.Problems.Summary is { } problem)
+        await _upkeep.CheckpointAsync(SnapshotReason.Needed, cancellationToken).ConfigureAwait(false);
+        if (_copy.Problems is { AffectsState: true, Summary: { } problem })
             throw new QuorateException(problem);
     }
 
@@ -124,7 +125,7 @@ internal sealed class OpenMachine<TState> : QuorateStateMachine<TState>, IDispos
         limit.CancelAfter(s_closeTimeout);
         try
         {
-            await _upkeep.CheckpointAsync(limit.Token).WaitAsync(limit.Token).ConfigureAwait(false);
+            await _upkeep.CheckpointAsync(SnapshotReason.Closing, limit.Token).WaitAsync(limit.Token).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -153,10 +154,10 @@ internal sealed class OpenMachine<TState> : QuorateStateMachine<TState>, IDispos
     }
 
     /// <summary>The upkeep ends when the copy or its client is disposed, or when the copy was refused.</summary>
-    private async Task RunAsync(LogFollower follower)
+    private async Task RunAsync(LogFollower follower, MachineWatch watch)
     {
-        var others = Task.WhenAll(follower.RunAsync(_closing.Token), _sending);
-        await _upkeep.RunAsync(_closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var others = Task.WhenAll(follower.RunAsync(_closing.Token), watch.RunAsync(_closing.Token), _sending);
+        await _upkeep.RunAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _copy.Close();
         _sender.Close();
         await _closing.CancelAsync().ConfigureAwait(false);

@@ -25,7 +25,7 @@ public abstract class QuorateStateMachine<TState> : IAsyncDisposable
     /// <summary>Applies a command once to all copies, and returns its result.</summary>
     /// <remarks>
     /// If the command throws, its changes are undone, and this call throws the same exception. Undoing rebuilds the whole state in every
-    /// copy, so report expected refusals as results.
+    /// copy, so report expected refusals as results, or with <see cref="StateMachineRefusalException"/>.
     /// </remarks>
     /// <param name="command">The command, of at most 1 MiB as JSON.</param>
     /// <param name="cancellationToken">A token that cancels the call. The command may still be applied.</param>
@@ -58,7 +58,7 @@ public abstract class QuorateStateMachine<TState> : IAsyncDisposable
     public abstract Task WaitUntilAsync(Func<TState, bool> condition, CancellationToken cancellationToken = default);
 
     /// <summary>Stores a snapshot now, with which the other copies then compare themselves. This also happens automatically.</summary>
-    /// <remarks>While a copy of a lower version is open, that copy stores the snapshot later.</remarks>
+    /// <remarks>It raises the version as a command does. While a copy of a lower version is open, that copy stores the snapshot.</remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <exception cref="QuorateException">The copies differ, or the state cannot be stored.</exception>
     public abstract Task CheckpointAsync(CancellationToken cancellationToken = default);
@@ -80,7 +80,11 @@ public sealed record StateMachineInfo(
     IReadOnlyList<StateMachineSnapshot> Snapshots,
     IReadOnlyList<StateMachineCopy> Copies,
     string? Mismatch
-);
+)
+{
+    /// <summary>Gets which command has stopped the copies and what to do, or <see langword="null"/> if none is known.</summary>
+    public string? Problem { get; init; }
+}
 
 /// <summary>Describes a stored snapshot of a state machine.</summary>
 /// <param name="Position">The position of its checkpoint in the log.</param>

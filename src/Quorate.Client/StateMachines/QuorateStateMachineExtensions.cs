@@ -69,7 +69,10 @@ public static class QuorateStateMachineExtensions
         long last = await store.Log.GetLastPositionAsync(cancellationToken).ConfigureAwait(false);
         return last == 0 && catalog.Snapshots is [] && copies is []
             ? null
-            : new(name, last, catalog.Snapshots, copies.ConvertAll(static entry => entry.Copy), catalog.Mismatch);
+            : new(name, last, catalog.Snapshots, copies.ConvertAll(static entry => entry.Copy), catalog.Mismatch)
+            {
+                Problem = CommandRepair.Describe(store, catalog, copies),
+            };
     }
 
     /// <summary>Replaces the state of all copies with that of one copy. Use it after you have corrected the cause of a mismatch.</summary>
@@ -119,6 +122,49 @@ public static class QuorateStateMachineExtensions
         }
     }
 
+    /// <summary>Makes a command fail that no copy can apply, because it never returns, ends the process or always runs out of memory.</summary>
+    /// <remarks>
+    /// All copies load their state again without that command, and apply the other commands of its record. A copy that is not listed as
+    /// open, or is of release 0.4.0, may have applied the command, and returned results that no longer hold.
+    /// </remarks>
+    /// <param name="group">The client or partition group.</param>
+    /// <param name="name">The name of the state machine. The user needs the read, write and hold permissions for it.</param>
+    /// <param name="position">The position of the command's record. <see cref="StateMachineInfo.Problem"/> has it before the dot.</param>
+    /// <param name="index">The index of the command in its record, which follows the dot.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="InvalidOperationException">There is no such command, or a snapshot or an open copy is past it.</exception>
+    public static Task FailStateMachineCommandAsync(
+        this QuorateGroup group,
+        string name,
+        long position,
+        int index,
+        CancellationToken cancellationToken = default
+    ) => CommandRepair.FailAsync(new(group, name), new(position, index), cancellationToken);
+
+    /// <summary>Sets <see cref="StateMachineContext.Now"/> back to the cluster's time, after a member's clock was ahead.</summary>
+    /// <remarks>Times that commands have stored in the state do not change. The call returns when all open copies have reloaded.</remarks>
+    /// <param name="group">The client or partition group.</param>
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="cancellationToken">A token that ends the wait. The repair may still happen.</param>
+    /// <exception cref="InvalidOperationException">No copy is open, one is of release 0.4.0, or the copies differ.</exception>
+    /// <exception cref="QuorateOutcomeUnknownException">The repair is not complete after a minute, and continues.</exception>
+    public static async Task ResetStateMachineTimeAsync(this QuorateGroup group, string name, CancellationToken cancellationToken = default)
+    {
+        var store = new MachineStore(group, name);
+        var copies = await store.ReadCopiesAsync(cancellationToken).ConfigureAwait(false);
+        var kept = copies.Where(static one => one.Serves).MinBy(static one => one.Copy.Version)
+            ?? throw Refusal("no copy serves. Open one");
+        if (copies.Find(static one => one.Progress is null) is { Copy: var old })
+            throw Refusal($"copy {old.Name} is of Quorate 0.4.0, and would keep its time. Upgrade or close it first");
+        if ((await store.ReadCatalogAsync(cancellationToken).ConfigureAwait(false)).Mismatch is not null)
+            throw Refusal("its copies differ. Repair that first");
+        var record = new MachineRecord(Guid.NewGuid(), Version: 1, store.Client.TestTime) { ResetsTime = true };
+        await store.Log.AppendAsync(record.ToBytes(), cancellationToken).ConfigureAwait(false);
+        await group.RepairStateMachineAsync(name, kept.Copy.Name, cancellationToken).ConfigureAwait(false);
+
+        InvalidOperationException Refusal(string reason) => new($"Cannot reset the time of {store}: {reason}.");
+    }
+
     /// <summary>Deletes the log and the snapshots of a state machine. If the call fails, call it again.</summary>
     /// <param name="group">The client or partition group.</param>
     /// <param name="name">The name of the state machine.</param>
@@ -131,11 +177,7 @@ public static class QuorateStateMachineExtensions
         CancellationToken cancellationToken = default
     )
     {
-        var store = new MachineStore(group, name);
-        var info = await group.GetStateMachineInfoAsync(name, cancellationToken).ConfigureAwait(false);
-        if (info?.Copies is [var open, ..])
-            throw new InvalidOperationException($"Cannot delete {store}: copy {open.Name} is open. Close all copies first.");
-        await store.DeleteAsync(cancellationToken).ConfigureAwait(false);
-        return info is not null;
+        string log = new MachineStore(group, name).Log.Name;
+        return await group.DeletePrimitiveAsync(QuoratePrimitiveKind.Log, log, cancellationToken).ConfigureAwait(false); // deletes all parts
     }
 }

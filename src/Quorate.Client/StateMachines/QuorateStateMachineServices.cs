@@ -9,7 +9,10 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class QuorateStateMachineServiceCollectionExtensions
 {
     /// <summary>Adds a <see cref="QuorateStateMachine{TState}"/> as a singleton, which opens and closes with the host.</summary>
-    /// <remarks>The start waits up to ten seconds for the copy to load. After that, calls wait for it.</remarks>
+    /// <remarks>
+    /// The start waits up to ten seconds for the copy to load. After that, calls wait for it. Commands raise the machine's version only
+    /// once the host has started, so a release that fails to start can be rolled back.
+    /// </remarks>
     /// <typeparam name="TState">The class with the state and its commands.</typeparam>
     /// <param name="services">The services, which must include a client or an embedded member.</param>
     /// <param name="name">The name of the state machine.</param>
@@ -22,7 +25,10 @@ public static class QuorateStateMachineServiceCollectionExtensions
         if (services.Any(static service => service.ServiceType == typeof(OpenMachine<TState>)))
             throw new InvalidOperationException($"{typeof(TState)} was already added. Open further machines with OpenStateMachineAsync.");
         return services
-            .AddSingleton(provider => new OpenMachine<TState>(new(provider.GetRequiredService<QuorateClient>().GetGroup(group), name)))
+            .AddSingleton(provider => new OpenMachine<TState>(
+                new(provider.GetRequiredService<QuorateClient>().GetGroup(group), name),
+                provider.GetService<IHostApplicationLifetime>()?.ApplicationStarted
+            ))
             .AddSingleton<QuorateStateMachine<TState>>(static provider => provider.GetRequiredService<OpenMachine<TState>>())
             .AddHostedService<Lifetime<TState>>();
     }

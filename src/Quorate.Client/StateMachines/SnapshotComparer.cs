@@ -9,14 +9,17 @@ internal sealed class SnapshotComparer(MachineCopy copy, CopyRoster roster)
 
     public long Position { get; private set; }
 
+    /// <summary>Determines whether the last comparison was that of this state.</summary>
+    public bool Knows(MachineState? state) => _state.TryGetTarget(out var earlier) && earlier == state;
+
     /// <summary>Reads the catalog, and returns it with this copy's mismatch, if it has one.</summary>
     public async Task<Catalog> CompareAsync(MachineState state, CancellationToken token)
     {
-        if (!_state.TryGetTarget(out var earlier) || earlier != state)
+        if (!Knows(state))
             (Position, _found) = (state.LoadedAt, null);
         _state.SetTarget(state);
         var catalog = await copy.Store.ReadCatalogAsync(token).ConfigureAwait(false);
-        if (state.LoadedAt < catalog.RepairedAt)
+        if (catalog.Voids(state))
             return catalog;
         foreach (var stored in catalog.Snapshots.Where(one => one.Position > Position && one.Position <= state.Position))
         {
@@ -63,7 +66,7 @@ internal sealed class SnapshotComparer(MachineCopy copy, CopyRoster roster)
     private string Describe(string mismatch) =>
         $"has copies that differ, and its log is not trimmed. {mismatch} A command is not deterministic, a query has changed the state, "
         + "the hosts sort strings differently (use StringComparer.Ordinal), or "
-        + $"a rule has changed without a test of the context's Version. Correct that, and run `quorate state-machine repair {copy.Store.Arguments} --keep COPY`.";
+        + $"a rule has changed without a test of the context's Version. Correct that, and run {copy.Problems.RepairWith("--keep COPY")}.";
 
     /// <summary>A snapshot may lack new fields or share other records, so it is encoded again before it counts as different.</summary>
     private async Task<bool> DiffersAsync(MachineState state, StateMachineSnapshot stored, CancellationToken token)

@@ -13,6 +13,11 @@ public interface IStateMachineCommand;
 /// <typeparam name="TResult">The return type of the method that applies the command.</typeparam>
 public interface IStateMachineCommand<TResult> : IStateMachineCommand;
 
+/// <summary>The exception with which a command refuses before it has changed the state. Its caller receives it.</summary>
+/// <remarks>Unlike any other exception, it causes no undo, which is slow for a large state. Changes that were made before it remain.</remarks>
+/// <param name="message">Why the command was refused.</param>
+public class StateMachineRefusalException(string message) : Exception(message);
+
 /// <summary>Declares the version of a state machine's class. Raise it when you change a rule or a field. The default is 1.</summary>
 /// <remarks>Keep the old rule for commands whose <see cref="StateMachineContext.Version"/> is lower.</remarks>
 /// <param name="version">The version, which must be positive.</param>
@@ -32,10 +37,10 @@ public sealed class StateMachineContext(DateTimeOffset now, int version = 1, Gui
 {
     private int _draws;
 
-    /// <summary>Gets the time at which the cluster stored the command. It is never before that of an earlier command.</summary>
+    /// <summary>Gets the time at which the cluster stored the command. Only a repair can make it fall.</summary>
     public DateTimeOffset Now => now;
 
-    /// <summary>Gets the version whose rules apply. It rises once all open copies declare a higher one, and never falls.</summary>
+    /// <summary>Gets the version whose rules apply. It rises with a command once all open copies declare a higher one.</summary>
     public int Version => version;
 
     /// <summary>Gets a generator of random numbers. They are not secret from users who may read the state machine.</summary>

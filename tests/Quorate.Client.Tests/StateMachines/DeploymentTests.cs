@@ -15,7 +15,7 @@ public class DeploymentTests : MachineTest
         Assert.Empty(Client.Context.Problems);
 
         await old.DisposeAsync();
-        await Wait.UntilAsync(async () => (await InfoAsync()).Snapshots[^1].Version == 2);
+        await Wait.UntilAsync(async () => await next.ExecuteAsync(new Deposit("bob", 0)) == -1);
         Assert.Equal(19, await next.ExecuteAsync(new Deposit("ada", 10)));
         Assert.Contains("Deploy the newer release", (await Assert.ThrowsAsync<QuorateException>(OpenAsync<Bank>)).Message);
     }

@@ -41,20 +41,27 @@ public class SnapshotTests : MachineTest
     }
 
     [Theory]
-    [InlineData(QuoratePrimitiveKind.Log, "", false)]
-    [InlineData(QuoratePrimitiveKind.Log, "", true)]
-    [InlineData(QuoratePrimitiveKind.Map, "", false)]
-    [InlineData(QuoratePrimitiveKind.Variable, ":use-reserve", false)]
-    public async Task A_machine_that_lacks_a_part_does_not_open_as_an_empty_one(QuoratePrimitiveKind kind, string suffix, bool purges)
+    [InlineData("records"), InlineData("log"), InlineData("pieces"), InlineData("catalog")]
+    public async Task A_machine_that_lacks_a_part_does_not_open_as_an_empty_one(string part)
     {
         await StoreThreeAsync();
-        await (purges ? Client.PurgePrimitiveAsync(kind, Log.Name + suffix) : Client.DeletePrimitiveAsync(kind, Log.Name + suffix));
+        await (
+            part switch
+            {
+                "records" => Log.DeleteAsync(),
+                "log" => ((ConnectedClient)Client)
+                    .DefaultGroup.RowsOf(Wire.PrimitiveKind.Log, Log.Name)
+                    .RemoveAsync([], [], "purge", default),
+                "pieces" => Pieces.DeleteAsync(),
+                _ => Client.GetVariable<byte[]>(Log.Name + ":use-reserve").DeleteAsync(),
+            }
+        );
         Assert.Contains("Restore a backup", (await Assert.ThrowsAsync<QuorateException>(OpenAsync<Bank>)).Message);
         await Wait.UntilAsync(async () => (await InfoAsync()).Copies is []);
         Assert.True(await Client.DeleteStateMachineAsync("bank"));
         Assert.Empty(await Client.ListPrimitivesAsync().ToListAsync());
         Assert.Empty((await OpenAsync<Bank>()).QueryLocal(b => b.Balances));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => Client.DeleteStateMachineAsync("bank"));
+        await Assert.ThrowsAnyAsync<InvalidOperationException>(() => Client.DeleteStateMachineAsync("bank"));
     }
 
     [Fact]

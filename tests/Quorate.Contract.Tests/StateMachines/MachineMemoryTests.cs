@@ -54,9 +54,12 @@ public sealed class MachineMemoryTests(ITestOutputHelper output)
         await using var cluster = ContractCluster.Start(1, SmallBudget);
         await using var client = cluster.Connect();
         await using var own = await client.OpenAsync();
-        await own.PutAsync(0, 10);
         var ballast = client.GetMap<int, byte[]>("ballast");
-        await FillAsync(key => ballast.SetAsync(key, new byte[500_000]));
+        await using (await client.GetLock(Registers.Name + ":state-machine").AcquireAsync()) // keeps the command out of a snapshot
+        {
+            await own.PutAsync(0, 10);
+            await FillAsync(key => ballast.SetAsync(key, new byte[500_000]));
+        }
 
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => own.PutAsync(1, 10));
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => own.CheckpointAsync());

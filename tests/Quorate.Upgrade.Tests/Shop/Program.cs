@@ -1,9 +1,9 @@
 using System.Reflection;
 using System.Runtime.Loader;
 
-// Quorate.Shop FOLDER SETTING...  runs the shop with the assemblies of the release in FOLDER.
-var shop = new ReleaseContext(args[0]).LoadFromAssemblyPath(typeof(ReleaseContext).Assembly.Location).GetType("Quorate.Shop.Checkout")!;
-await (Task)shop.GetMethod("RunAsync")!.Invoke(null, [args[1..]])!;
+// Quorate.Shop FOLDER CLASS ARGUMENT...  runs Checkout or Replica with the assemblies of the release in FOLDER.
+var shop = new ReleaseContext(args[0]).LoadFromAssemblyPath(typeof(ReleaseContext).Assembly.Location).GetType($"Quorate.Shop.{args[1]}")!;
+await (Task)shop.GetMethod("RunAsync")!.Invoke(null, [args[2..]])!;
 
 /// <summary>Takes the assemblies from a release's folder, whichever version the application was compiled with.</summary>
 internal sealed class ReleaseContext(string folder) : AssemblyLoadContext

@@ -5,12 +5,14 @@ namespace Quorate.Http.Responses;
 /// <param name="Snapshots">The stored snapshots, oldest first.</param>
 /// <param name="Copies">The open copies, except those whose user may only read.</param>
 /// <param name="Mismatch">Which copies differ.</param>
+/// <param name="Problem">Which command has stopped the copies, and what to do.</param>
 internal sealed record StateMachineJson(
     string Name,
     long LastPosition,
     IReadOnlyList<StateMachineSnapshotJson> Snapshots,
     IReadOnlyList<StateMachineCopyJson> Copies,
-    string? Mismatch
+    string? Mismatch,
+    string? Problem
 ) : ResponseJson
 {
     public static StateMachineJson Of(StateMachineInfo info) =>
@@ -28,7 +30,8 @@ internal sealed record StateMachineJson(
                 )),
             ],
             [.. info.Copies.Select(static c => new StateMachineCopyJson(c.Name, c.Version, c.ComparedPosition, c.Problem))],
-            info.Mismatch
+            info.Mismatch,
+            info.Problem
         );
 }
 

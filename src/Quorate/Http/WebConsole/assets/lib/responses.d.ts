@@ -646,6 +646,7 @@ export interface StateMachine {
   snapshots: StateMachineSnapshot[];
   copies: StateMachineCopy[];
   mismatch?: string;
+  problem?: string;
 }
 
 export interface StateMachineCopy {

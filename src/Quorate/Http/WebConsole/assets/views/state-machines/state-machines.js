@@ -25,6 +25,8 @@ export function StateMachines({ params: { group = 'default', prefix }, status })
       })),
     loaded(poll, ({ stateMachines: machines, more }) => [
       machines.filter(one => one.mismatch).map(machine => h(Mismatch, { key: machine.name, machine, group })),
+      machines.filter(one => one.problem).map(({ name, problem }) =>
+        h(Notice, { key: `stopped ${name}`, tone: 'error', title: [h(Name, { text: name }), ' has stopped'] }, problem)),
       more && h(Notice, { tone: 'warning', title: 'This list is incomplete' }, 'Enter the start of a name to see other state machines.'),
       machines.map(machine => h(Machine, { key: machine.name, machine })),
       machines.length === 0 && h(Card, null,
@@ -42,12 +44,13 @@ const Mismatch = ({ machine: { name, mismatch }, group }) =>
     h('p', null, h('code', null, `quorate state-machine repair ${quoted(name)} --group ${quoted(group)} --keep COPY`)));
 
 /** @param {{machine: StateMachine}} props */
-const Machine = ({ machine: { name, lastPosition, copies, snapshots, mismatch } }) =>
+const Machine = ({ machine: { name, lastPosition, copies, snapshots, mismatch, problem: stopped } }) =>
   h(Card, {
     title: h(Name, { text: name }),
     actions: [
       h('span', { class: 'muted' }, `Position ${number(lastPosition)}`),
       mismatch ? h(Badge, { tone: 'error' }, 'Copies differ')
+        : stopped ? h(Badge, { tone: 'error' }, 'Stopped')
         : copies.some(copy => copy.problem) ? h(Badge, { tone: 'warning' }, 'Problem') : h(Badge, { tone: 'ok' }, 'OK'),
     ],
   },

@@ -1,0 +1,102 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Quorate.Client.StateMachines;
+
+namespace Quorate.Client.Tests.StateMachines;
+
+[Trait("Tier", "Slow")]
+public class RollbackTests : MachineTest
+{
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_release_that_fails_to_start_can_be_rolled_back(bool sendsCommand)
+    {
+        await DepositAndCloseAsync();
+        using (var host = Build(async next => throw new IOException($"{(sendsCommand ? await DepositAsync(next) : 0)}")))
+        {
+            var failure = await Assert.ThrowsAsync<IOException>(() => host.StartAsync());
+            Assert.Equal(sendsCommand ? "20" : "0", failure.Message);
+            await host.StopAsync();
+        }
+        Assert.Equal(sendsCommand ? 30 : 20, await DepositAsync(await OpenAsync<Bank>()));
+    }
+
+    [Fact]
+    public async Task The_version_rises_with_the_first_command_of_a_started_host()
+    {
+        await DepositAndCloseAsync();
+        using var host = Build(static _ => Task.CompletedTask);
+        await host.StartAsync();
+        await (await OpenAsync<Bank>()).DisposeAsync();
+        await host.StopAsync();
+        await Wait.UntilAsync(async () => (await InfoAsync()).Copies is [_]);
+        using var restarted = Build(static _ => Task.CompletedTask);
+        await restarted.StartAsync();
+
+        Assert.Equal(19, await DepositAsync(restarted.Services.GetRequiredService<QuorateStateMachine<Next>>()));
+        await Assert.ThrowsAsync<QuorateException>(OpenAsync<Bank>);
+    }
+
+    [Fact]
+    public async Task The_version_rises_with_a_requested_snapshot()
+    {
+        await DepositAndCloseAsync();
+        await (await OpenAsync<Next>()).CheckpointAsync();
+        Assert.Equal(2, (await InfoAsync()).Snapshots[^1].Version);
+    }
+
+    [Fact]
+    public async Task A_new_machine_opens_with_any_version_until_its_first_command_which_has_the_senders_rules()
+    {
+        await (await Client.OpenStateMachineAsync<Next>("other")).DisposeAsync();
+        await Client.OpenStateMachineAsync<Bank>("other");
+
+        using var host = Build(async next => Assert.Equal(9, await DepositAsync(next)));
+        await host.StartAsync();
+    }
+
+    [Fact]
+    public async Task A_copy_that_only_loads_the_commands_of_a_killed_one_stores_no_snapshot_with_its_own_fields()
+    {
+        await DepositAndCloseAsync();
+        var deposit = new MachineClass(typeof(Bank)).Encode(new Deposit("ada", 10)).Bytes;
+        await Log.AppendAsync(new MachineRecord(Guid.NewGuid(), 1, null) { Commands = { deposit } }.ToBytes());
+        await (await OpenAsync<Unversioned>()).DisposeAsync();
+        Assert.Equal(30, await DepositAsync(await OpenAsync<Bank>()));
+    }
+
+    private static Task<long> DepositAsync<T>(QuorateStateMachine<T> bank)
+        where T : Bank => bank.ExecuteAsync(new Deposit("ada", 10));
+
+    private async Task DepositAndCloseAsync()
+    {
+        await using var old = await OpenAsync<Bank>();
+        await DepositAsync(old);
+    }
+
+    private IHost Build(Func<QuorateStateMachine<Next>, Task> start)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton(Client).AddQuorateStateMachine<Next>("bank");
+        builder.Services.AddHostedService(services => new Starter(() => start(services.GetRequiredService<QuorateStateMachine<Next>>())));
+        return builder.Build();
+    }
+
+    private sealed class Starter(Func<Task> start) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => start();
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    private class Unversioned : Bank
+    {
+        public int Fee { get; } = 1;
+    }
+
+    [StateMachineVersion(2)]
+    private sealed class Next : Unversioned
+    {
+        public override long Apply(Deposit deposit, StateMachineContext context) =>
+            base.Apply(context.Version < 2 ? deposit : deposit with { Amount = deposit.Amount - Fee }, context);
+    }
+}
