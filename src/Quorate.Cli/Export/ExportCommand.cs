@@ -16,7 +16,11 @@ internal sealed class ExportCommand
         Arity = ArgumentArity.ZeroOrOne,
     };
 
-    private readonly Option<string[]> _names = Flag.Repeated("--name", "NAME", "Primitive of any kind to export; can be repeated");
+    private readonly Option<string[]> _names = Flag.Repeated(
+        "--name",
+        "NAME",
+        "State machine or primitive of any kind to export; can be repeated"
+    );
 
     private readonly Option<string?> _backup = Flag.Optional<string?>(
         "--backup",

@@ -18,7 +18,8 @@ internal sealed record ExportScope
 
     public bool HasGroup(string group) => Path is null && group.Equals(Group.Trim(), StringComparison.OrdinalIgnoreCase);
 
-    public bool HasName(string name) => Map is not null ? name == Map : Names.Count == 0 || Names.Contains(name);
+    public bool HasName(string name) =>
+        Map is not null ? name == Map : Names.Count == 0 || Names.Any(given => MachineContents.Selects(given, name));
 
     /// <summary>Writes a complete export.</summary>
     public async Task<ExportCounts> WriteAsync(IExportSource source, Stream output, TextWriter notes)

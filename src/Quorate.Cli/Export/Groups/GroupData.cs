@@ -37,6 +37,8 @@ internal abstract class GroupData(QuorateGroup group) : IGroupSource
     public Task DeleteAsync(PrimitiveHeading primitive) =>
         group.DeletePrimitiveAsync(KindNames.KindOf(primitive.Kind, IsGossip), primitive.Name);
 
+    public Task<StateMachineInfo?> FindMachineAsync(string name) => group.GetStateMachineInfoAsync(name);
+
     /// <summary>Reads the first entry of a primitive, or returns null if it is empty.</summary>
     public ValueTask<EntryPage?> PeekAsync(PrimitiveHeading primitive) => ReadAsync(primitive, 1).FirstOrDefaultAsync();
 

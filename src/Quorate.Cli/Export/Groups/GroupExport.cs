@@ -1,5 +1,6 @@
 using Quorate.Cli.Data;
 using Quorate.Client;
+using Quorate.Client.StateMachines;
 using Quorate.Commands;
 using Quorate.Wire;
 
@@ -21,11 +22,14 @@ internal sealed class GroupExport(IGroupSource group, ExportWriter file)
         );
     }
 
-    /// <summary>Exports the primitives of every kind that have one of the names.</summary>
+    /// <summary>Exports the primitives of every kind, and the state machines, that have one of the names.</summary>
     public async Task ExportNamesAsync(IReadOnlyList<string> names)
     {
-        var primitives = await group.ListAsync().Where(listed => names.Contains(listed.Name)).ToListAsync();
-        if (names.Except(primitives.Select(static listed => listed.Name)).FirstOrDefault() is { } missing)
+        var primitives = await group
+            .ListAsync()
+            .Where(listed => names.Any(name => MachineContents.Selects(name, listed.Name)))
+            .ToListAsync();
+        if (names.FirstOrDefault(name => !primitives.Exists(listed => MachineContents.Selects(name, listed.Name))) is { } missing)
         {
             throw new CommandException(
                 $"the name \"{missing}\" does not exist in the group \"{group.Name}\", or has no data (see: {group.ListCommand})",
@@ -47,9 +51,12 @@ internal sealed class GroupExport(IGroupSource group, ExportWriter file)
     private async Task ExportAsync(IAsyncEnumerable<(QuoratePrimitiveKind Kind, string Name)> primitives)
     {
         var begun = new Queue<Reading>();
+        var machines = new SortedSet<string>(StringComparer.Ordinal);
         await foreach (var listed in primitives)
         {
-            if (KindNames.CodeOf(listed.Kind, group.IsGossip) is { } kind && IsExported(kind, group.IsGossip))
+            if (!group.IsGossip && MachineStore.OwnerOf(listed.Kind, listed.Name) is { } machine)
+                machines.Add(machine);
+            else if (KindNames.CodeOf(listed.Kind, group.IsGossip) is { } kind && IsExported(kind, group.IsGossip))
                 begun.Enqueue(Begin(new(kind, listed.Name)));
             else
             {
@@ -69,6 +76,20 @@ internal sealed class GroupExport(IGroupSource group, ExportWriter file)
         }
         foreach (var reading in begun)
             await WriteAsync(reading);
+        foreach (string machine in machines)
+            await ExportMachineAsync(new(machine));
+    }
+
+    private async Task ExportMachineAsync(MachineContents machine)
+    {
+        foreach (var part in machine.Parts)
+            await WriteAsync(Begin(part), machine);
+        if (machine.FindFault() is not { } fault)
+            return;
+        byte[]? catalog = (await group.ReadAsync(machine.CatalogPart, 1).FirstOrDefaultAsync())?.Entries[0].Value;
+        if (!catalog.AsSpan().SequenceEqual(machine.CatalogBytes))
+            throw new CommandException($"{machine} was trimmed during its export. Stop its commands, or export from a backup", 1);
+        file.Skip("state machine", machine.Name, $"{fault}, so a load refuses its lines");
     }
 
     /// <summary>A listing omits what the user may not read. In practice, only a permission on all names covers this name.</summary>
@@ -91,7 +112,7 @@ internal sealed class GroupExport(IGroupSource group, ExportWriter file)
     }
 
     /// <returns><see langword="false"/> if the primitive is empty.</returns>
-    private async Task<bool> WriteAsync(Reading reading)
+    private async Task<bool> WriteAsync(Reading reading, MachineContents? machine = null)
     {
         await using var pages = reading.Pages;
         if (!await reading.HasFirst)
@@ -109,6 +130,7 @@ internal sealed class GroupExport(IGroupSource group, ExportWriter file)
                     Skip(entry.Key, "it ends with the session that registered it");
                 else
                     lines.Write(entry, file);
+                machine?.Add(primitive, entry);
             }
             foreach (byte[] key in pages.Current.Conflicts)
                 Skip(key, "only the newest of its concurrent values is exported");

@@ -23,12 +23,20 @@ internal sealed class GroupLoad(
 
     public async Task CheckAsync()
     {
+        var machines = new Dictionary<string, MachineContents>();
         foreach (var (primitive, entry) in ReadEntries())
+        {
             if (group.IsGossip)
                 GossipData.Check(primitive, entry);
+            if (MachineOf(primitive) is { } name)
+                (machines.GetValueOrDefault(name) ?? (machines[name] = new(name))).Add(primitive, entry);
+        }
+        foreach (var machine in machines.Values)
+            await CheckMachineAsync(machine);
 
         // An id generator only advances, so it never conflicts and is never deleted.
-        foreach (var some in _primitives.Values.Where(static one => one.Kind != PrimitiveKind.IdGenerator).Chunk(ConcurrentPrimitives))
+        var others = _primitives.Values.Where(one => one.Kind != PrimitiveKind.IdGenerator && MachineOf(one) is null);
+        foreach (var some in others.Chunk(ConcurrentPrimitives))
         {
             foreach (var (primitive, first) in some.Zip(await Task.WhenAll(some.Select(one => group.PeekAsync(one).AsTask()))))
                 if (first is not null)
@@ -50,6 +58,26 @@ internal sealed class GroupLoad(
         foreach (var (primitive, entry) in ReadEntries())
             await batches.AddAsync(primitive, entry);
         await batches.CompleteAsync();
+    }
+
+    private string? MachineOf(PrimitiveHeading primitive) => group.IsGossip ? null : MachineContents.OwnerOf(primitive);
+
+    /// <summary>A machine is loaded whole, and only in place of a whole one. Deleting its log deletes all of its parts.</summary>
+    private async Task CheckMachineAsync(MachineContents machine)
+    {
+        if (machine.FindFault() is { } fault)
+            throw new CommandException($"the file has only a part of {machine}: {fault}. Export it again with --name, or remove its lines");
+        string? problem = await group.FindMachineAsync(machine.Name) switch
+        {
+            null => null,
+            { Copies: [var open, ..] } => $"has the open copy {open.Name}. Close all copies first",
+            _ when existing != ExistingData.Replace => "already exists, and cannot be merged. Use --replace",
+            _ => null,
+        };
+        if (problem is not null)
+            throw new CommandException($"{machine} in the group \"{group.Name}\" {problem}", 1);
+        if (existing == ExistingData.Replace)
+            _replaced.Add(machine.LogPart);
     }
 
     private void CheckExisting(PrimitiveHeading primitive, KeyFamily family)
