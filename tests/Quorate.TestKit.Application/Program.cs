@@ -13,10 +13,11 @@ if (isClient)
 #if NET10_0_OR_GREATER
 if (!isClient)
     builder.Services.AddQuorate(builder.Configuration.GetSection("Quorate"));
+int? attempts = builder.Configuration.GetValue<int?>("attempts");
 if (builder.Configuration["job"] is { } schedule)
-    builder.Services.AddQuorateJob<Tick>(schedule);
+    builder.Services.AddQuorateJob<Tick>(schedule, o => o.MaxAttempts = attempts ?? o.MaxAttempts);
 if (builder.Configuration["letters"] is not null)
-    builder.Services.AddQuorateJob<LetterPrinter, Letter>(static o => (o.RetryDelay, o.MaxAttempts) = (TimeSpan.Zero, 20));
+    builder.Services.AddQuorateJob<LetterPrinter, Letter>(o => (o.RetryDelay, o.MaxAttempts) = (TimeSpan.Zero, attempts ?? 20));
 #endif
 
 using var host = builder.Build();
