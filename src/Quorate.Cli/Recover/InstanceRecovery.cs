@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quorate.Backups;
 using Quorate.Commands;
 using Quorate.Recovery;
 using Quorate.Runtime.Bootstrap;
