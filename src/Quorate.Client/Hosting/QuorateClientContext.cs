@@ -18,6 +18,9 @@ public sealed class QuorateClientContext
     /// <summary>Gets the <see cref="QuorateClientOptions.Strict"/> level.</summary>
     public QuorateStrictLevel Strict => _options.Strict;
 
+    /// <summary>Gets the serializer of the client's values.</summary>
+    public QuorateClientSerializer Serializer => field ??= new(_options);
+
     /// <summary>Gets the time of the fake clock of an in-memory cluster, or <see langword="null"/> if there is none.</summary>
     public DateTimeOffset? TestTime => _options.TestClock?.Now;
 
