@@ -21,8 +21,8 @@ public interface IQuorateJob<in TArguments>
     /// <param name="arguments">The arguments that were enqueued.</param>
     /// <param name="context">The job's id and attempt.</param>
     /// <param name="cancellationToken">
-    /// A token that is canceled when a stopping host can wait no longer, the attempt times out, or this instance can no longer be sure that
-    /// it is the only one that runs the job.
+    /// A token that is canceled when the job is stopped or replaced, a stopping host can wait no longer, the attempt times out, or this
+    /// instance can no longer be sure that it is the only one that runs the job.
     /// </param>
     Task RunAsync(TArguments arguments, QuorateJobContext context, CancellationToken cancellationToken);
 }

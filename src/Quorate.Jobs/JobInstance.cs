@@ -10,6 +10,10 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
         job => JobOwner.Of(application, job.Type)
     );
     private readonly Dictionary<string, ChangeSignal> _wakeups = jobs.ToDictionary(static job => job.Name, static _ => new ChangeSignal());
+    private readonly Dictionary<string, ChangeSignal> _refreshes = jobs.ToDictionary(
+        static job => job.Name,
+        static _ => new ChangeSignal()
+    );
     private readonly TaskCompletionSource<long> _number = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile RunningInstances? _others;
 
@@ -28,6 +32,8 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
     /// <summary>Gets the signal that the instances were first read, or that a job has gained its first or lost its last instance.</summary>
     public ChangeSignal JobsChanged { get; } = new();
 
+    public AttemptGate Gate { get; } = new();
+
     public bool Has(string job) => _owners.ContainsKey(job);
 
     public JobOwner OwnerOf(JobDefinition job) => _owners[job.Name];
@@ -37,6 +43,20 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
 
     /// <summary>Returns the signal that a change of the instances concerns a job's scheduler.</summary>
     public ChangeSignal WakeupOf(JobDefinition job) => _wakeups[job.Name];
+
+    /// <summary>Returns the signal that makes a job's monitor read the queue.</summary>
+    public ChangeSignal RefreshOf(JobDefinition job) => _refreshes[job.Name];
+
+    public bool IsNewest(JobDefinition job) => IsNewest(job, _others);
+
+    /// <summary>Determines whether this instance may schedule and run a job. At the strict level, no other job may have its name.</summary>
+    public bool MayRun(JobDefinition job) => MayRun(job, _others);
+
+    public async Task WaitUntilMayRunAsync(JobDefinition job, CancellationToken stopping)
+    {
+        for (var changed = WakeupOf(job).Next; !MayRun(job); changed = WakeupOf(job).Next)
+            await changed.WaitAsync(stopping).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Wakes the schedulers that a change of the instances affects. The newest instance of a job wakes at every change, because a snapshot
@@ -83,9 +103,16 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
                 problems.Set(this, job.Name, CollisionOf(job, others), LogLevel.Error);
             problems.Recovered(this);
             _others = others;
-            OnChanged(before, others, job => IsCurrent(job, before) != IsCurrent(job, others));
+            OnChanged(before, others, job =>
+                IsCurrent(job, before) != IsCurrent(job, others) || MayRun(job, before) != MayRun(job, others)
+            );
+            foreach (var job in jobs.Where(IsNewest))
+                RefreshOf(job).Raise(); // an instance that is gone may have left dead letters that are not final
         }
     }
+
+    private bool MayRun(JobDefinition job, RunningInstances? others) =>
+        !store.IsStrict || (others is not null && CollisionOf(job, others) is null);
 
     private bool IsNewest(JobDefinition job, RunningInstances? others) =>
         others?.With(job.Name).Take(1).All(newest => newest.Instance < Number.Result) == true;
@@ -105,7 +132,8 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
                 || (store.Scope is not null && own.IsSameClass(other))
             )
                 continue;
-            return $"The job name \"{job.Name}\" is used by both {own} and {other}, so they run each other's occurrences. "
+            string effect = store.IsStrict ? "this instance neither schedules nor runs the job" : "they run each other's occurrences";
+            return $"The job name \"{job.Name}\" is used by both {own} and {other}, so {effect}. "
                 + "Give each application its own scope with AddQuorateJobScope.";
         }
         return null;

@@ -45,7 +45,7 @@ internal static class JobListing
         var job = await DescribeAsync(store.Scope, store.Name, record, store.Queue, instances, cancellationToken).ConfigureAwait(false);
         return job with
         {
-            ArgumentsMapName = store.ArgumentsOf<byte[]>().Name,
+            ArgumentsMapName = store.Arguments.Name,
             Delayed = counts.Delayed,
             Pending = counts.PendingWith(job.DeadLetters),
         };

@@ -76,8 +76,8 @@ internal sealed class JobLoops : IDisposable
             _instance,
             _failures,
             job.OneOff is null
-                ? runner.RunAsync
-                : new OneOffRunner(_instance.Store.OneOff(job.Name), job.OneOff, runner, lease, _clock, _instance.Logger).RunAsync,
+                ? new ScheduledRunner(job, _instance, runner, _clock)
+                : new OneOffRunner(monitor, _instance, runner, lease, _clock),
             monitor,
             _pool,
             aborted

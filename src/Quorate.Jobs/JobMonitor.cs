@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
 using Quorate.Integrations;
 
 namespace Quorate.Jobs;
@@ -11,6 +13,7 @@ internal sealed class JobMonitor(JobDefinition job, JobInstance instance, JobClo
 {
     private const int MaxOverdueMinutes = 5;
     private const int MaxItemsRead = 100;
+    private const int MaxReasons = 10;
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(10);
 
@@ -21,7 +24,11 @@ internal sealed class JobMonitor(JobDefinition job, JobInstance instance, JobClo
     private static readonly TimeSpan s_maxSkipping = TimeSpan.FromHours(1);
 
     private readonly QuorateWorkQueue<byte[]> _queue = instance.Store.QueueOf(job);
-    private readonly ChangeSignal _refresh = new();
+    private readonly ChangeSignal _refresh = instance.RefreshOf(job);
+    private readonly DeadLetterReview _review = new(job, instance);
+
+    /// <summary>The reasons for which jobs are postponed, and the tick counts at which those reports expire.</summary>
+    private readonly ConcurrentDictionary<string, long> _waiting = new();
 
     public JobDefinition Job => job;
 
@@ -30,10 +37,26 @@ internal sealed class JobMonitor(JobDefinition job, JobInstance instance, JobClo
 
     public void Refresh() => _refresh.Raise();
 
+    /// <summary>Reports a problem until the time has passed, or no job is pending.</summary>
+    public void ReportWaiting(string reason, TimeSpan time)
+    {
+        if (_waiting.Count >= MaxReasons && !_waiting.ContainsKey(reason))
+            return;
+        _waiting[reason] = Environment.TickCount64 + (long)time.TotalMilliseconds;
+        instance.Problems.Set(this, reason, reason, LogLevel.Error);
+    }
+
     public async Task StepAsync(CancellationToken stopping)
     {
         var refresh = _refresh.Next;
-        var (_, dead, overdue) = Backlog = await ReadAsync(stopping).ConfigureAwait(false);
+        var waiting = _waiting.ToArray();
+        var backlog = await ReadAsync(stopping).ConfigureAwait(false);
+        if (backlog.DeadLetters > 0 && instance.IsNewest(job) && await _review.TryCorrectAsync(stopping).ConfigureAwait(false))
+            backlog = await ReadAsync(stopping).ConfigureAwait(false);
+        var (pending, dead, overdue) = Backlog = backlog;
+        foreach (var report in waiting.Where(report => pending == 0 || report.Value < Environment.TickCount64))
+            if (_waiting.TryRemove(report))
+                instance.Problems.Set(this, report.Key, null);
         instance.Problems.Recovered(this);
         instance.Problems.Set(
             this,

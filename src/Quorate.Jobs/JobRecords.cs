@@ -78,7 +78,7 @@ internal sealed record Occurrence(DateTimeOffset ScheduledAt, bool IsManual) : I
     /// <summary>Gets the id of a one-off job.</summary>
     public string? JobId { get; init; }
 
-    /// <summary>Gets the <see cref="JobTicket.Nonce"/> of a one-off job.</summary>
+    /// <summary>Gets the <see cref="JobTicket.Nonce"/> of a one-off job, or the key of an occurrence's <see cref="AttemptRecord"/>.</summary>
     public Guid? Nonce { get; init; }
 
     public bool IsValid() => ScheduledAt != default;

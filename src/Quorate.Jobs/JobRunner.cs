@@ -33,10 +33,9 @@ internal sealed class JobRunner(
 
     /// <returns>The failure of the attempt, or null if the item is done.</returns>
     /// <exception cref="OperationCanceledException">The attempt was interrupted.</exception>
-    public async Task<Exception?> RunAsync(WorkItem<byte[]> item, CancellationToken cancellationToken)
+    public async Task<Exception?> RunScheduledAsync(Attempt attempt, CancellationToken cancellationToken)
     {
-        if (JobJson.TryRead<Occurrence>(item.Value) is not { } occurrence)
-            return new QuorateException($"Item {item.Id} of the queue {item.Name} is not an occurrence. Add runs with 'quorate jobs run'.");
+        var occurrence = attempt.Occurrence;
         if (await IsPrematureAsync(occurrence, cancellationToken).ConfigureAwait(false))
         {
             instance.Logger.LogInformation(
@@ -46,30 +45,26 @@ internal sealed class JobRunner(
             );
             return null;
         }
-        return await RunAsync(
-                item,
-                occurrence,
-                static (job, context, token) => ((IQuorateJob)job).RunAsync(context, token),
-                cancellationToken
-            )
+        return await RunAsync(attempt, static (job, context, token) => ((IQuorateJob)job).RunAsync(context, token), cancellationToken)
             .ConfigureAwait(false);
     }
 
-    public async Task<Exception?> RunAsync(WorkItem<byte[]> item, Occurrence occurrence, JobCall call, CancellationToken cancellationToken)
+    public async Task<Exception?> RunAsync(Attempt attempt, JobCall call, CancellationToken cancellationToken)
     {
+        var occurrence = attempt.Occurrence;
         var context = new QuorateJobContext(job.Name, occurrence.ScheduledAt)
         {
-            Id = occurrence.Id ?? item.Id,
+            Id = occurrence.Id ?? attempt.Item.Id,
             JobId = occurrence.JobId,
-            Attempt = item.Attempt,
+            Attempt = attempt.Number,
             IsManual = occurrence.IsManual,
         };
-        var run = new QuorateJobRun(occurrence.ScheduledAt, clock.Now, item.Attempt, Environment.MachineName);
+        var run = new QuorateJobRun(occurrence.ScheduledAt, clock.Now, attempt.Number, Environment.MachineName);
         bool isRecorded = job.OneOff is null || TakeSample();
         if (isRecorded)
             await RecordAsync(run).ConfigureAwait(false);
         var failure = await MeasureAsync(call, context, cancellationToken).ConfigureAwait(false);
-        if (isRecorded || failure is not null || item.Attempt > 1)
+        if (isRecorded || failure is not null || attempt.Number > 1)
             await RecordAsync(run with { FinishedAt = clock.Now, Error = failure is null ? null : Describe(failure) })
                 .ConfigureAwait(false);
         return failure;

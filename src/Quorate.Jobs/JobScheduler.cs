@@ -29,7 +29,8 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
     {
         var changed = instance.WakeupOf(job).Next;
         var until = clock.Local.GetUtcNow() + s_maxSleep;
-        bool schedules = instance.IsCurrent(job) && (move is null || await move.IsReadyAsync(stopping).ConfigureAwait(false));
+        bool schedules =
+            instance.IsCurrent(job) && instance.MayRun(job) && (move is null || await move.IsReadyAsync(stopping).ConfigureAwait(false));
         if (schedules && await AdvanceAsync(stopping).ConfigureAwait(false) - clock.Correction is { } next && next < until)
             until = next;
         instance.Problems.Recovered(this);
@@ -134,7 +135,7 @@ internal sealed class JobScheduler(JobDefinition job, JobInstance instance, JobC
             : await queue.CountAsync(cancellationToken).ConfigureAwait(false) == 0 ? 1
             : 0;
         foreach (var time in due.Where(time => unidentified?.Takes(time) != true).TakeLast(count))
-            access.Add(queue, new Occurrence(time, IsManual: false));
+            access.Add(instance.Store, new Occurrence(time, IsManual: false));
         var resumed = due.Count > 0 ? due[0] : handled;
         return record with { HandledUntil = handled, LastGap = next < resumed ? new(record.HandledUntil, resumed) : record.LastGap };
     }

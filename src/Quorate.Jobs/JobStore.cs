@@ -9,6 +9,9 @@ internal sealed class JobStore(QuorateClient client, string? scope)
     /// <summary>Limits each call that does not wait for other clients.</summary>
     public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>This is longer than the longest growing delay between two attempts.</summary>
+    private static readonly TimeSpan s_attemptRetention = TimeSpan.FromDays(2);
+
     private readonly string _prefix = scope is null ? "jobs:" : $"{ScopePrefix}{scope}:";
 
     public QuorateClient Client => client;
@@ -16,6 +19,11 @@ internal sealed class JobStore(QuorateClient client, string? scope)
     public string? Scope => scope;
 
     public string Prefix => _prefix;
+
+    /// <summary>Gets whether the mistakes that would lose work or exclusion are errors.</summary>
+    public bool IsStrict => client.Context.Strict >= QuorateStrictLevel.V0_5;
+
+    public JobArguments Arguments => field ??= new(this);
 
     /// <summary>Gets the <see cref="ScheduleRecord"/> of each job.</summary>
     public QuorateMap<string, byte[]> Schedules => field ??= client.GetMap<string, byte[]>(_prefix + "schedules");
@@ -44,11 +52,14 @@ internal sealed class JobStore(QuorateClient client, string? scope)
     /// <summary>Gets the <see cref="JobTicket"/> of each unfinished one-off job, by its id.</summary>
     public QuorateMap<string, byte[]> Tickets => field ??= client.GetMap<string, byte[]>(_prefix + "tickets");
 
-    /// <summary>Gets the mark of the attempt that may be running a one-off job, by the job's id.</summary>
+    /// <summary>Gets the <see cref="AttemptRecord"/> of each queued one-off job, by the job's id.</summary>
     public QuorateMap<string, byte[]> Running => field ??= client.GetMap<string, byte[]>(_prefix + "running:use-reserve");
 
     /// <summary>Gets the ids that callers have chosen recently. The entries are empty, and expire.</summary>
     public QuorateMap<string, byte[]> RecentIds => field ??= client.GetMap<string, byte[]>(_prefix + "recent-ids");
+
+    /// <summary>Gets the <see cref="AttemptRecord"/> of each occurrence. The entries expire, because not every release removes them.</summary>
+    private QuorateMap<string, byte[]> Attempts => field ??= client.GetMap<string, byte[]>(_prefix + "attempts:use-reserve");
 
     /// <summary>Returns the scope whose jobs are listed in this map, or null for any other map.</summary>
     public static string? ScopeOf(string map) =>
@@ -60,6 +71,19 @@ internal sealed class JobStore(QuorateClient client, string? scope)
         client.GetWorkQueue<byte[]>((job.OneOff is null ? QueueOf(job.Name) : OneOff(job.Name).Queue).Name, options);
 
     public OneOffStore OneOff(string job) => new(this, job);
+
+    public AttemptEntry AttemptsOf(JobDefinition job, long item, Occurrence occurrence) =>
+        job.OneOff is not null && occurrence.JobId is { } id
+            ? new(Running, id)
+            : new(Attempts, occurrence.Nonce?.ToString("N") ?? FormattableString.Invariant($"{item}:{job.Name}"), s_attemptRetention);
+
+    /// <summary>Adds an occurrence to the queue of a scheduled job.</summary>
+    public void Enqueue(QuorateTransaction transaction, string job, Occurrence occurrence)
+    {
+        var nonce = Guid.NewGuid();
+        transaction.Add(QueueOf(job), JobJson.Write(occurrence with { Nonce = nonce }));
+        transaction.Set(Attempts, nonce.ToString("N"), AttemptRecord.Unstarted.ToBytes(), s_attemptRetention);
+    }
 
     public async Task<JobTicket?> ReadTicketAsync(QuorateTransaction transaction, string id, CancellationToken cancellationToken) =>
         JobJson.TryRead<JobTicket>((await transaction.GetAsync(Tickets, id, cancellationToken).ConfigureAwait(false))?.Value);

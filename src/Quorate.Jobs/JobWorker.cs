@@ -10,7 +10,7 @@ internal sealed class JobWorker(
     JobDefinition job,
     JobInstance instance,
     JobFailures failures,
-    Func<WorkItem<byte[]>, CancellationToken, Task<Exception?>> run,
+    AttemptRunner runner,
     JobMonitor monitor,
     ThreadPoolWatch pool,
     CancellationToken aborted
@@ -41,6 +41,7 @@ internal sealed class JobWorker(
         await _taking.WaitAsync(stopping).ConfigureAwait(false);
         try
         {
+            await instance.WaitUntilMayRunAsync(job, stopping).ConfigureAwait(false);
             await failures.WaitForTurnAsync(job.Name, stopping).ConfigureAwait(false);
             await instance.Problems.RecoverDuringAsync(this, TakeTurnAsync(turn, stopping)).ConfigureAwait(false);
         }
@@ -54,7 +55,7 @@ internal sealed class JobWorker(
             monitor.Refresh();
             LogFailure(turn, failure);
         }
-        if (turn.Attempt > 0)
+        if (turn.Attempt > 0 && !turn.IsExhausted)
             await failures.RecordAsync(job, turn.Attempt, turn.Failure is not null, stopping).ConfigureAwait(false);
     }
 
@@ -124,10 +125,7 @@ internal sealed class JobWorker(
                 turn.Item = item.Value;
                 await whileIdle.DisposeAsync().ConfigureAwait(false);
                 waiting.ThrowIfCancellationRequested();
-                turn.Failure = await run(item, held).ConfigureAwait(false);
-                await (
-                    turn.Failure is null ? item.CompleteAsync(CancellationToken.None) : FailAsync(item, turn.Failure, held)
-                ).ConfigureAwait(false);
+                await RunAsync(turn, item, waiting, held).ConfigureAwait(false);
             }
             catch (JobDeferredException deferral)
             {
@@ -141,6 +139,23 @@ internal sealed class JobWorker(
             if (turn.Failure is not null)
                 held.ThrowIfCancellationRequested(); // the queue would otherwise warn of an item that was left unfinished
         }
+    }
+
+    private async Task RunAsync(Turn turn, WorkItem<byte[]> item, CancellationToken waiting, CancellationToken held)
+    {
+        if (!instance.MayRun(job))
+            throw new JobDeferredException(static _ => Task.CompletedTask);
+        if (await runner.RunAsync(item, waiting, held).ConfigureAwait(false) is not { } outcome)
+        {
+            // The queue's count began again when the item returned from the dead letters. It now catches up without further attempts.
+            turn.IsExhausted = true;
+            await item.RetryAsync(TimeSpan.Zero, held).ConfigureAwait(false);
+            return;
+        }
+        (turn.Attempt, turn.Failure) = outcome;
+        await (turn.Failure is null ? item.CompleteAsync(CancellationToken.None) : FailAsync(item, turn.Failure, held)).ConfigureAwait(
+            false
+        );
     }
 
     /// <summary>Omits the error of a one-off job when memory is short, because errors can double the size of a backlog.</summary>
@@ -159,6 +174,8 @@ internal sealed class JobWorker(
         public byte[]? Item { get; set; }
 
         public Exception? Failure { get; set; }
+
+        public bool IsExhausted { get; set; }
 
         public JobDeferredException? Deferral { get; set; }
     }

@@ -114,7 +114,63 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns><see langword="true"/> if no further attempt will start; <see langword="false"/> if the job is running or does not exist.</returns>
     public Task<bool> CancelAsync(QuorateTransaction transaction, string id, CancellationToken cancellationToken = default) =>
-        Producer.CancelAsync(transaction, id, cancellationToken);
+        Producer.CancelAsync(transaction, id, stops: false, cancellationToken);
+
+    /// <summary>Cancels a one-off job in any state. If it is running, its token is canceled, and it is not retried.</summary>
+    /// <remarks>The call does not wait for the attempt to end.</remarks>
+    /// <param name="id">The job's id, which is unique in the scope. It has 1 to 200 bytes in UTF-8, and no control characters.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if no further attempt will start; <see langword="false"/> if the job does not exist.</returns>
+    public Task<bool> StopAsync(string id, CancellationToken cancellationToken = default) =>
+        Store.Client.TransactAsync((transaction, token) => StopAsync(transaction, id, token), cancellationToken);
+
+    /// <summary>Cancels a one-off job in any state, if the transaction commits. If it is running, its token is then canceled.</summary>
+    /// <param name="transaction">A transaction of the same client, in any group.</param>
+    /// <param name="id">The job's id, which is unique in the scope. It has 1 to 200 bytes in UTF-8, and no control characters.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if no further attempt will start; <see langword="false"/> if the job does not exist.</returns>
+    public Task<bool> StopAsync(QuorateTransaction transaction, string id, CancellationToken cancellationToken = default) =>
+        Producer.CancelAsync(transaction, id, stops: true, cancellationToken);
+
+    /// <summary>Enqueues a one-off job with an id of your choice, and stops any job that has this id.</summary>
+    /// <param name="id">The job's id, which is unique in the scope. It has 1 to 200 bytes in UTF-8, and no control characters.</param>
+    /// <param name="arguments">The arguments, whose type selects the handler. They are serialized like the values of a map.</param>
+    /// <param name="due">A <see cref="TimeSpan"/> or a <see cref="DateTimeOffset"/>.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if a job was replaced. The new job is enqueued in either case.</returns>
+    /// <exception cref="QuorateOutcomeUnknownException">The new job may exist. If you repeat the call after it has run, it runs again.</exception>
+    public Task<bool> ReplaceAsync<TArguments>(
+        string id,
+        TArguments arguments,
+        QuorateJobTime due = default,
+        CancellationToken cancellationToken = default
+    )
+        where TArguments : IQuorateJobArguments =>
+        Store.Client.TransactAsync((transaction, token) => ReplaceAsync(transaction, id, arguments, due, token), cancellationToken);
+
+    /// <summary>Enqueues a one-off job with an id of your choice, and stops any job that has this id, if the transaction commits.</summary>
+    /// <param name="transaction">A transaction of the same client, in any group.</param>
+    /// <param name="id">The job's id, which is unique in the scope. It has 1 to 200 bytes in UTF-8, and no control characters.</param>
+    /// <param name="arguments">The arguments, whose type selects the handler. They are serialized like the values of a map.</param>
+    /// <param name="due">A <see cref="TimeSpan"/> or a <see cref="DateTimeOffset"/>.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="true"/> if a job was replaced. The new job is enqueued in either case.</returns>
+    public Task<bool> ReplaceAsync<TArguments>(
+        QuorateTransaction transaction,
+        string id,
+        TArguments arguments,
+        QuorateJobTime due = default,
+        CancellationToken cancellationToken = default
+    )
+        where TArguments : IQuorateJobArguments => Producer.ReplaceAsync(transaction, id, arguments, due, cancellationToken);
+
+    /// <summary>Gets the status of a one-off job.</summary>
+    /// <remarks>For a job that has failed, the call searches the dead letters and the queue of its type.</remarks>
+    /// <param name="id">The job's id, which is unique in the scope. It has 1 to 200 bytes in UTF-8, and no control characters.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The status, or <see langword="null"/> if the job has finished, was canceled or never existed.</returns>
+    public Task<QuorateJobStatus?> GetStatusAsync(string id, CancellationToken cancellationToken = default) =>
+        OneOffStatus.ReadAsync(Store, id, cancellationToken);
 
     /// <summary>Lists the jobs of this scope, sorted by name.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
@@ -153,8 +209,7 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
         ChangeAsync(
             "run",
             name,
-            (transaction, store, _) =>
-                transaction.Add(store.QueueOf(name), JobJson.Write(new Occurrence(Time.GetUtcNow(), IsManual: true))),
+            (transaction, store, _) => store.Enqueue(transaction, name, new Occurrence(Time.GetUtcNow(), IsManual: true)),
             changeOneOff: null,
             cancellationToken
         );
@@ -175,7 +230,7 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
         SetPausedAsync(name, false, cancellationToken);
 
     /// <summary>Removes a job with its history, its queue and its dead letters. An instance that has the job adds it again.</summary>
-    /// <remarks>If no scheduled job has the name, this discards all one-off jobs that have it.</remarks>
+    /// <remarks>If no scheduled job has the name, this stops all one-off jobs that have it.</remarks>
     /// <param name="name">The name of the job.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns><see langword="false"/> if the job does not exist.</returns>
@@ -202,6 +257,10 @@ public sealed class QuorateJobs(QuorateClient client, TimeProvider? time = null)
             return exists || isOneOff;
         }
     }
+
+    /// <inheritdoc cref="OneOffProducer.EditAsync"/>
+    internal Task<bool> EditAsync(string id, byte[]? arguments, TimeSpan? delay, CancellationToken cancellationToken = default) =>
+        Store.Client.TransactAsync((transaction, token) => Producer.EditAsync(transaction, id, arguments, delay, token), cancellationToken);
 
     private Task<bool> SetPausedAsync(string name, bool isPaused, CancellationToken cancellationToken) =>
         ChangeAsync(

@@ -59,6 +59,11 @@ internal sealed class ScopeMove(JobDefinition job, JobInstance instance, Unscope
         }
         catch (QuorateNotAllowedException refused) when (!_isReadOnly && _hasWritten)
         {
+            if (instance.Store.IsStrict)
+                throw new QuorateStrictException(
+                    $"The scope {instance.Store.Scope} cannot update the unscoped job {job.Name}, so it would leave its waiting occurrences "
+                        + $"behind. Grant the permission, remove that job, or set continuesUnscopedJobs to false. {refused.Message}"
+                );
             _isReadOnly = true;
             instance.Logger.LogWarning(
                 "The scope {Scope} cannot update the unscoped job {Job}, so its waiting occurrences do not move, and a rollback may repeat "

@@ -17,7 +17,11 @@ internal sealed class StepAccess(string job, QuorateTransaction? transaction)
 
     public void Remove(QuorateMap<string, byte[]> map) => Write()?.Remove(map, job);
 
-    public void Add(QuorateWorkQueue<byte[]> queue, Occurrence occurrence) => Write()?.Add(queue, JobJson.Write(occurrence));
+    public void Add(JobStore store, Occurrence occurrence)
+    {
+        if (Write() is { } changes)
+            store.Enqueue(changes, job, occurrence);
+    }
 
     private QuorateTransaction? Write()
     {

@@ -20,8 +20,9 @@ internal static class Api
         call.TargetMethod.Name switch
         {
             "TransactAsync" => call.TargetMethod.ContainingType.Is("QuorateGroup"),
-            "EnqueueAsync" or "TryEnqueueAsync" or "CancelAsync" => call.TargetMethod.ContainingType.Is("QuorateJobs")
-                && !call.TargetMethod.TakesTransaction(),
+            "EnqueueAsync" or "TryEnqueueAsync" or "ReplaceAsync" or "CancelAsync" or "StopAsync" => call.TargetMethod.ContainingType.Is(
+                "QuorateJobs"
+            ) && !call.TargetMethod.TakesTransaction(),
             _ => false,
         };
 

@@ -3,13 +3,13 @@ using System.Reflection;
 namespace Quorate.Jobs;
 
 /// <summary>Connects the stored arguments of a one-off job to its class.</summary>
-/// <param name="BindAsync">Reads the arguments of the job with an id, and returns the call that runs it.</param>
-internal sealed record OneOffHandler(int Parallelism, Func<OneOffStore, string, CancellationToken, Task<JobCall>> BindAsync)
+/// <param name="Bind">Reads the arguments of a job, and returns the call that runs it.</param>
+internal sealed record OneOffHandler(int Parallelism, Func<JobArguments, byte[], JobTicket, (JobCall Call, ArgumentChange? Change)> Bind)
 {
     public static OneOffHandler Of<T>(int parallelism)
         where T : IQuorateJobArguments =>
         parallelism is >= 1 and <= 1_000
-            ? new(parallelism, ReadAsync<T>)
+            ? new(parallelism, BindTo<T>)
             : throw new ArgumentException($"The job {NameOf(typeof(T))} has an invalid option: Parallelism must be from 1 to 1,000.");
 
     /// <summary>Uses the full name, so that the handler of Users.Delete never runs a job of the type Files.Delete.</summary>
@@ -25,12 +25,10 @@ internal sealed record OneOffHandler(int Parallelism, Func<OneOffStore, string, 
             : throw new ArgumentException($"The job name of {arguments} {JobDefinition.NameRule}. Set it with [QuorateJobName].");
     }
 
-    private static async Task<JobCall> ReadAsync<T>(OneOffStore store, string id, CancellationToken cancellationToken)
+    private static (JobCall, ArgumentChange?) BindTo<T>(JobArguments format, byte[] bytes, JobTicket ticket)
         where T : IQuorateJobArguments
     {
-        var map = store.ArgumentsOf<T>();
-        if (await map.GetAsync(id, cancellationToken).ConfigureAwait(false) is not { Value: { } arguments })
-            return (_, _, _) => throw new QuorateException($"The arguments of the job {id} were removed from the map {map.Name}.");
-        return (job, context, token) => ((IQuorateJob<T>)job).RunAsync(arguments, context, token);
+        var (arguments, change) = format.Read<T>(bytes, ticket);
+        return ((job, context, token) => ((IQuorateJob<T>)job).RunAsync(arguments, context, token), change);
     }
 }

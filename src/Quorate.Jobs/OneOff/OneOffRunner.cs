@@ -1,161 +1,176 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Quorate.Integrations;
 
 namespace Quorate.Jobs;
 
-/// <summary>Records the start and the end of each attempt of a one-off job, which a <see cref="JobRunner"/> runs in between.</summary>
-internal sealed class OneOffRunner(
-    OneOffStore store,
-    OneOffHandler handler,
-    JobRunner runner,
-    WorkerLease lease,
-    JobClock clock,
-    ILogger logger
-)
+/// <summary>Runs the attempts of a one-off job.</summary>
+internal sealed class OneOffRunner(JobMonitor monitor, JobInstance instance, JobRunner runner, WorkerLease lease, JobClock clock)
+    : AttemptRunner(monitor.Job, instance, clock.Local)
 {
-    private const long WarningIntervalMillis = 60_000;
+    private const int MaxWarnings = 100;
 
-    private static readonly TimeSpan s_postponement = TimeSpan.FromSeconds(30);
+    /// <summary>A postponement is a quarter of the time that the job has waited so far, within these limits.</summary>
+    private static readonly TimeSpan s_minPostponement = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_maxPostponement = TimeSpan.FromMinutes(5);
 
     /// <summary>A longer wait for an instance that can read the arguments is no longer a rolling deployment.</summary>
     private static readonly TimeSpan s_maxUnreadable = TimeSpan.FromHours(1);
 
-    private long _nextWarning;
+    /// <summary>A shorter attempt ends before it could be stopped, so it needs no watch.</summary>
+    private static readonly TimeSpan s_watchDelay = TimeSpan.FromMilliseconds(250);
 
-    /// <inheritdoc cref="JobRunner.RunAsync(WorkItem{byte[]}, CancellationToken)"/>
-    public async Task<Exception?> RunAsync(WorkItem<byte[]> item, CancellationToken held)
+    private readonly OneOffStore _store = instance.Store.OneOff(monitor.Job.Name);
+    private readonly ILogger _logger = instance.Logger;
+    private readonly ConcurrentDictionary<string, bool> _warnings = new();
+
+    protected override bool Accepts(Occurrence occurrence) => occurrence is { JobId: not null, Nonce: not null };
+
+    protected override string DescribeForeign(WorkItem<byte[]> item) =>
+        $"Item {item.Id} of the queue {item.Name} is not a job. Add jobs with QuorateJobs.EnqueueAsync.";
+
+    protected override Task<byte[]> CreateMarkAsync(CancellationToken cancellationToken) => lease.CreateMarkAsync(cancellationToken);
+
+    protected override async Task<bool> ExistsAsync(QuorateTransaction transaction, Attempt attempt, CancellationToken cancellationToken)
     {
-        if (JobJson.TryRead<Occurrence>(item.Value) is not { JobId: { } id, Nonce: { } nonce } occurrence)
-            return new QuorateException($"Item {item.Id} of the queue {item.Name} is not a job. Add jobs with QuorateJobs.EnqueueAsync.");
-        var attempt = new Attempt(id, nonce);
-        bool hasSucceeded = false;
+        var ticket = ReadTicketAsync(transaction, attempt, cancellationToken);
+        var isPaused = transaction.ContainsKeyAsync(_store.Scope.Paused, _store.Name, cancellationToken);
+        await Task.WhenAll(ticket, isPaused).ConfigureAwait(false);
+        if ((attempt.Ticket = await ticket.ConfigureAwait(false)) is null)
+            return false;
+        return await isPaused.ConfigureAwait(false) ? throw new JobDeferredException(WaitUntilResumedAsync) : true;
+    }
+
+    /// <summary>A stopped attempt counts as interrupted. Its item returns to the queue, and is then discarded for lack of a ticket.</summary>
+    protected override async Task<Exception?> RunStartedAsync(Attempt attempt, CancellationToken held)
+    {
+        if (await BindOrDeferAsync(attempt, held).ConfigureAwait(false) is not { } call)
+            return null;
+        using var stopped = CancellationTokenSource.CreateLinkedTokenSource(held);
+        using var ended = new CancellationTokenSource();
+        var watching = WatchAsync(attempt, stopped, ended.Token);
         try
         {
-            if (await StartAsync(attempt, held).ConfigureAwait(false) is not { } call)
-                return null;
-            var failure = await runner.RunAsync(item, occurrence, call, held).ConfigureAwait(false);
-            hasSucceeded = failure is null;
-            return failure;
+            return await runner.RunAsync(attempt, call, stopped.Token).ConfigureAwait(false);
         }
         finally
         {
-            await EndAsync(attempt, hasSucceeded).ConfigureAwait(false);
+            await ended.CancelAsync().ConfigureAwait(false);
+            await watching.ConfigureAwait(false);
         }
     }
 
-    /// <returns>The call, or null if the job was canceled, has finished or is postponed.</returns>
-    private async Task<JobCall?> StartAsync(Attempt attempt, CancellationToken held)
+    protected override async Task FinishAsync(QuorateTransaction transaction, Attempt attempt, CancellationToken cancellationToken)
+    {
+        if (await ReadTicketAsync(transaction, attempt, cancellationToken).ConfigureAwait(false) is { } ticket)
+            _store.End(transaction, IdOf(attempt), ticket);
+    }
+
+    private static string IdOf(Attempt attempt) => attempt.Occurrence.JobId!;
+
+    private async Task WatchAsync(Attempt attempt, CancellationTokenSource stopped, CancellationToken ended)
+    {
+        await Task.Delay(s_watchDelay, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await RetryLoop
+            .RunAsync(FollowAsync, failure => Warn("may not notice a request to stop", attempt, failure), ended)
+            .ConfigureAwait(false);
+
+        async Task FollowAsync(CancellationToken token)
+        {
+            await foreach (var entry in _store.Scope.Tickets.FollowAsync(IdOf(attempt), token).ConfigureAwait(false))
+                if (JobJson.TryRead<JobTicket>(entry?.Value)?.Nonce != attempt.Occurrence.Nonce)
+                    await stopped.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>The call, or null if the job is postponed.</returns>
+    private async Task<JobCall?> BindOrDeferAsync(Attempt attempt, CancellationToken held)
     {
         try
         {
-            attempt.Mark = await lease.CreateMarkAsync(held).ConfigureAwait(false);
-            return await store.Scope.Client.TransactAsync(MarkAsync, held).ConfigureAwait(false)
-                ? await BindAsync(attempt, held).ConfigureAwait(false)
-                : null;
+            return await BindAsync(attempt, held).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
             throw new JobDeferredException(_ => Task.FromException(failure));
-        }
-
-        async Task<bool> MarkAsync(QuorateTransaction transaction, CancellationToken token)
-        {
-            var ticket = ReadTicketAsync(transaction, attempt, token);
-            var isPaused = transaction.ContainsKeyAsync(store.Scope.Paused, store.Name, token);
-
-            // Reading the mark keeps a worker that stalls before its commit from overwriting the mark of its successor.
-            await Task.WhenAll(ticket, isPaused, transaction.ContainsKeyAsync(store.Scope.Running, attempt.Id, token))
-                .ConfigureAwait(false);
-            if (await ticket.ConfigureAwait(false) is null)
-                return false;
-            if (await isPaused.ConfigureAwait(false))
-                throw new JobDeferredException(WaitUntilResumedAsync);
-            transaction.Set(store.Scope.Running, attempt.Id, attempt.Mark);
-            return true;
         }
     }
 
     /// <summary>Leaves unreadable arguments to an instance of another release for a while. After that, they fail the attempt.</summary>
     private async Task<JobCall?> BindAsync(Attempt attempt, CancellationToken held)
     {
+        if (await _store.Arguments.GetValueOrDefaultAsync(IdOf(attempt), held).ConfigureAwait(false) is not { } bytes)
+            return
+                await _store
+                    .Scope.Client.TransactAsync((transaction, token) => ReadTicketAsync(transaction, attempt, token), held)
+                    .ConfigureAwait(false)
+                    is null
+                ? null
+                : (_, _, _) =>
+                    throw new QuorateException(
+                        $"The arguments of the job {IdOf(attempt)} were removed from the map {_store.Arguments.Name}."
+                    );
         try
         {
-            return await handler.BindAsync(store, attempt.Id, held).ConfigureAwait(false);
+            var (call, change) = monitor.Job.OneOff!.Bind(_store.Scope.Arguments, bytes, attempt.Ticket!);
+            return change is null || await AllowsAsync(attempt, change, held).ConfigureAwait(false) ? call : null;
         }
         catch (QuorateUnreadableException unreadable)
         {
-            if (!await store.Scope.Client.TransactAsync(PostponeAsync, held).ConfigureAwait(false))
+            if (clock.Now - attempt.Ticket!.UnreadableSince >= s_maxUnreadable)
                 return (_, _, _) => Task.FromException(unreadable);
+            await PostponeAsync(attempt, unreadable.Message, held).ConfigureAwait(false);
             Warn("is postponed, so that an instance of another release can run it", attempt, unreadable);
             return null;
         }
+    }
 
-        async Task<bool> PostponeAsync(QuorateTransaction transaction, CancellationToken token)
+    /// <summary>Reports a change of the arguments' meaning, and postpones the job if it must not run with them.</summary>
+    private async Task<bool> AllowsAsync(Attempt attempt, ArgumentChange change, CancellationToken held)
+    {
+        if (!change.IsRename && !_store.Scope.IsStrict)
         {
-            var now = clock.Now;
-            if (
-                await ReadTicketAsync(transaction, attempt, token).ConfigureAwait(false) is not { } ticket
-                || now - ticket.UnreadableSince >= s_maxUnreadable
-            )
-                return false;
-            var postponed = ticket with { Nonce = Guid.NewGuid(), UnreadableSince = ticket.UnreadableSince ?? now };
-            store.Move(transaction, attempt.Id, postponed, (now + s_postponement).UtcTicks);
+            if (_warnings.Count < MaxWarnings && _warnings.TryAdd(change.Text, true))
+                _logger.LogWarning(
+                    "Jobs named {Job} run with arguments that have changed their meaning. {Reason}",
+                    _store.Name,
+                    change.Text
+                );
             return true;
         }
+        monitor.ReportWaiting(
+            $"Jobs named {_store.Name} are postponed, because their arguments have changed their meaning. {change.Text} "
+                + "Deploy that correction, or correct each job with 'quorate jobs replace'.",
+            2 * s_maxPostponement
+        );
+        await PostponeAsync(attempt, change.Text, held).ConfigureAwait(false);
+        return false;
     }
 
-    /// <summary>A failure does not change the attempt's outcome. The sweeper ends a completed job, and the next attempt replaces the mark.</summary>
-    private async Task EndAsync(Attempt attempt, bool hasSucceeded)
-    {
-        using var deadline = new TimeLimit(JobStore.CallTimeout, CancellationToken.None);
-        try
-        {
-            await store.Scope.Client.TransactAsync(hasSucceeded ? FinishAsync : ClearMarkAsync, deadline.Token).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is QuorateException or OperationCanceledException)
-        {
-            Warn("may count as running for a while, because the end of its attempt was not confirmed", attempt, failure);
-        }
-
-        async Task FinishAsync(QuorateTransaction transaction, CancellationToken token)
-        {
-            if (await ReadTicketAsync(transaction, attempt, token).ConfigureAwait(false) is { } ticket)
-                store.End(transaction, attempt.Id, ticket);
-        }
-
-        async Task ClearMarkAsync(QuorateTransaction transaction, CancellationToken token)
-        {
-            if (
-                await transaction.GetAsync(store.Scope.Running, attempt.Id, token).ConfigureAwait(false) is { } mark
-                && mark.Value.AsSpan().SequenceEqual(attempt.Mark)
-            )
-                transaction.Remove(store.Scope.Running, attempt.Id);
-        }
-    }
+    private Task PostponeAsync(Attempt attempt, string reason, CancellationToken held) =>
+        _store.Scope.Client.TransactAsync(
+            async (transaction, token) =>
+            {
+                if (await ReadTicketAsync(transaction, attempt, token).ConfigureAwait(false) is not { } ticket)
+                    return;
+                var (now, since) = (clock.Now, ticket.UnreadableSince ?? clock.Now);
+                long delay = Math.Clamp((now - since).Ticks / 4, s_minPostponement.Ticks, s_maxPostponement.Ticks);
+                var postponed = ticket with { Nonce = Guid.NewGuid(), UnreadableSince = since, Problem = JobTicket.Shorten(reason) };
+                _store.Move(transaction, IdOf(attempt), postponed, now.UtcTicks + delay);
+            },
+            held
+        );
 
     private async Task<JobTicket?> ReadTicketAsync(QuorateTransaction transaction, Attempt attempt, CancellationToken cancellationToken) =>
-        await store.Scope.ReadTicketAsync(transaction, attempt.Id, cancellationToken).ConfigureAwait(false) is { } ticket
-        && ticket.Nonce == attempt.Nonce
+        await _store.Scope.ReadTicketAsync(transaction, IdOf(attempt), cancellationToken).ConfigureAwait(false) is { } ticket
+        && ticket.Nonce == attempt.Occurrence.Nonce
             ? ticket
             : null;
 
     private async Task WaitUntilResumedAsync(CancellationToken stopping)
     {
-        await foreach (var pause in store.Scope.Paused.FollowAsync(store.Name, stopping).ConfigureAwait(false))
+        await foreach (var pause in _store.Scope.Paused.FollowAsync(_store.Name, stopping).ConfigureAwait(false))
             if (pause is null)
                 return;
-    }
-
-    private void Warn(string what, Attempt attempt, Exception cause)
-    {
-        if (Environment.TickCount64 < Volatile.Read(ref _nextWarning))
-            return;
-        Volatile.Write(ref _nextWarning, Environment.TickCount64 + WarningIntervalMillis);
-        logger.LogWarning("The job {Job} with the id {JobId} {What}. {Reason}", store.Name, attempt.Id, what, cause.Message);
-    }
-
-    private sealed record Attempt(string Id, Guid Nonce)
-    {
-        public byte[] Mark { get; set; } = [];
     }
 }

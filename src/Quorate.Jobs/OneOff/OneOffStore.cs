@@ -7,8 +7,21 @@ internal sealed record JobTicket(string Name, Guid Nonce, DateTimeOffset Schedul
 {
     public const long Queued = long.MaxValue;
 
+    private const int MaxProblemLength = 400;
+
     /// <summary>Gets the time at which an instance first failed to read the arguments.</summary>
     public DateTimeOffset? UnreadableSince { get; init; }
+
+    /// <summary>Gets the reason for the latest postponement.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>Gets the producer's <see cref="ArgumentShape"/>. Release 0.4.0 ignores it, and drops it when it moves the job.</summary>
+    public Dictionary<string, string>? Shape { get; init; }
+
+    /// <summary>Gets the part of the arguments that was not stored.</summary>
+    public string? Loss { get; init; }
+
+    public static string Shorten(string problem) => problem.Length > MaxProblemLength ? problem[..MaxProblemLength] : problem;
 
     public bool IsValid() => JobDefinition.IsName(Name);
 }
@@ -46,12 +59,12 @@ internal sealed class OneOffStore(JobStore scope, string name)
     private QuorateMap<string, byte[]> Headroom => field ??= scope.Client.GetMap<string, byte[]>(scope.Prefix + "dispatch:leave-headroom");
 
     /// <summary>Gets the arguments by id. The suffix keeps a backlog from using up the memory of other data.</summary>
-    public QuorateMap<string, T> ArgumentsOf<T>() => scope.Client.GetMap<string, T>(_prefix + ":arguments:leave-headroom");
+    public QuorateMap<string, byte[]> Arguments => field ??= scope.Client.GetMap<string, byte[]>(_prefix + ":arguments:leave-headroom");
 
-    public void Add<T>(QuorateTransaction transaction, string id, JobTicket ticket, T arguments)
+    public void Add(QuorateTransaction transaction, string id, JobTicket ticket, StoredArguments arguments)
     {
-        transaction.Set(ArgumentsOf<T>(), id, arguments); // first, because it throws if the value cannot be stored
-        Place(transaction, id, ticket);
+        transaction.Set(Arguments, id, arguments.Bytes); // first, because it throws if the value is too large
+        Place(transaction, id, ticket with { Shape = arguments.Shape, Loss = arguments.Loss });
         transaction.Set(scope.OneOffNames, name, ticket.Nonce.ToByteArray());
     }
 
@@ -82,7 +95,7 @@ internal sealed class OneOffStore(JobStore scope, string name)
     {
         Leave(transaction, id, ticket);
         transaction.Remove(scope.Tickets, id);
-        transaction.Remove(ArgumentsOf<byte[]>(), id);
+        transaction.Remove(Arguments, id);
     }
 
     public void Cancel(QuorateTransaction transaction, string id, JobTicket ticket)
@@ -171,8 +184,10 @@ internal sealed class OneOffStore(JobStore scope, string name)
         transaction.Set(scope.Tickets, id, JobJson.Write(ticket));
         transaction.Set(Index, (ticket.Position, id), []);
         transaction.Add(Counts, isQueued ? nameof(OneOffCounts.Queued) : nameof(OneOffCounts.Delayed), 1);
-        if (isQueued)
-            transaction.Add(Queue, JobJson.Write(new Occurrence(ticket.ScheduledAt, IsManual: false) { JobId = id, Nonce = ticket.Nonce }));
+        if (!isQueued)
+            return;
+        transaction.Add(Queue, JobJson.Write(new Occurrence(ticket.ScheduledAt, IsManual: false) { JobId = id, Nonce = ticket.Nonce }));
+        transaction.Set(scope.Running, id, AttemptRecord.Unstarted.ToBytes());
     }
 
     private void Leave(QuorateTransaction transaction, string id, JobTicket ticket)

@@ -17,6 +17,8 @@ internal sealed class WorkerLease(JobStore store) : IAsyncDisposable
     public static async Task<bool> IsAliveAsync(JobStore store, byte[]? mark, CancellationToken cancellationToken) =>
         mark is { Length: >= IdBytes } && await LockOf(store, mark).GetHolderAsync(cancellationToken).ConfigureAwait(false) is not null;
 
+    public static byte[] MarkOf(byte[] lease) => [.. lease, .. Guid.NewGuid().ToByteArray()];
+
     /// <summary>Creates the unique mark of an attempt.</summary>
     public async Task<byte[]> CreateMarkAsync(CancellationToken cancellationToken)
     {
@@ -29,7 +31,7 @@ internal sealed class WorkerLease(JobStore store) : IAsyncDisposable
                 (_id, _grant) = (Guid.NewGuid().ToByteArray(), null);
                 _grant = await LockOf(store, _id).AcquireAsync(cancellationToken).ConfigureAwait(false);
             }
-            return [.. _id, .. Guid.NewGuid().ToByteArray()];
+            return MarkOf(_id);
         }
         finally
         {

@@ -14,7 +14,10 @@ public sealed class CrashTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await ProcessCluster.StartAsync(1, new ClusterOptions { Settings = ["maxSessionTimeout=4000"], ElectionTimeoutMs = 500 });
+        _cluster = await ProcessCluster.StartAsync(
+            1,
+            new ClusterOptions { Settings = ["maxSessionTimeout=4000"], ElectionTimeoutMs = 500 }
+        );
         _client = QuorateClient.Create(_cluster.Servers);
     }
 
@@ -56,7 +59,10 @@ public sealed class CrashTests : IAsyncLifetime
         await RestartUntilAsync(maxAttempts, static job => job is { Pending: 0, DeadLetters: 1 }, () => good.All(HasFinished));
 
         Assert.Equal(kills, Count("began poison"));
-        Assert.Contains("poison", (await _client.GetMap<string, Letter>((await Jobs.ListAsync())[0].ArgumentsMapName!).ReadAllAsync().SingleAsync()).Value.To);
+        Assert.Contains(
+            "poison",
+            (await _client.GetMap<string, Letter>((await Jobs.ListAsync())[0].ArgumentsMapName!).ReadAllAsync().SingleAsync()).Value.To
+        );
         Assert.All(good, to => Assert.InRange(Count($"began {to}"), 1, 2));
     }
 
@@ -79,7 +85,9 @@ public sealed class CrashTests : IAsyncLifetime
     }
 
     private Task EnqueueAsync(string[] letters) =>
-        _client.TransactAsync((transaction, token) => Task.WhenAll(letters.Select(to => Jobs.EnqueueAsync(transaction, new Letter(to), token))));
+        _client.TransactAsync(
+            (transaction, token) => Task.WhenAll(letters.Select(to => Jobs.EnqueueAsync(transaction, new Letter(to), token)))
+        );
 
     private int Count(string line) => _workers.Sum(worker => worker.Count(line));
 

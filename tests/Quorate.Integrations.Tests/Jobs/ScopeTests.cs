@@ -31,6 +31,25 @@ public sealed class ScopeTests : JobHost
     }
 
     [Fact]
+    public async Task At_the_strict_level_a_job_waits_while_another_application_has_its_name()
+    {
+        var billing = await StartAsync("@yearly", build: Application("Billing") + Strict);
+        await WaitForAsync(static job => job.Instances == 1);
+        var shop = await StartAsync(Hourly, build: Application("Shop") + Strict + OnRun(static _ => throw new IOException("not this one")));
+        await Wait.UntilAsync(() => Log.GetSnapshot().Count(static line => line.Message.Contains("neither schedules nor runs")) == 2);
+
+        await Jobs.TriggerAsync("Report");
+        await Wait.UntilAsync(async () =>
+            await Client.GetWorkQueue<byte[]>("jobs:Report").ReadAllAsync().AnyAsync(static item => item.State == WorkItemState.Ready)
+        );
+        Assert.Equal((0, "@yearly"), (Runs.Length, Assert.Single(await Jobs.ListAsync()).Schedule));
+        await shop.StopAsync();
+
+        await WaitForAsync(static job => job is { Pending: 0, LastRun.Attempt: 1, LastFailure: null });
+        Assert.Equal(HealthStatus.Healthy, await HealthOfAsync(billing));
+    }
+
+    [Fact]
     public async Task A_release_with_another_class_and_schedule_is_no_collision_and_neither_is_an_earlier_one()
     {
         await using var earlier = await RegisterEarlierReleaseAsync("@daily");
@@ -183,9 +202,13 @@ public sealed class ScopeTests : JobHost
         await File.WriteAllTextAsync(users, "anyone - read=* write=jobs.shop: hold=jobs.shop:\n");
         Clock.Advance(TimeSpan.FromHours(1));
 
+        var strict = await StartAsync(Hourly, servers: cluster.Servers, build: Scope("shop") + Strict);
+        await Wait.UntilAsync(() => Log.Contains("would leave its waiting occurrences behind"));
+        await strict.StopAsync();
+        Assert.Single(Runs);
         var scoped = await StartAsync(Hourly, servers: cluster.Servers, build: Scope("shop"));
 
-        await Wait.UntilAsync(() => Runs.Length == 2 && Log.Contains("cannot update the unscoped job"));
+        await Wait.UntilAsync(() => Runs.Length == 2 && Log.Contains("occurrences do not move"));
         var jobs = scoped.Services.GetRequiredService<QuorateJobs>();
         await jobs.PauseAsync("Report");
         Clock.Advance(TimeSpan.FromHours(1));
@@ -206,6 +229,9 @@ public sealed class ScopeTests : JobHost
             Assert.Throws<ArgumentException>(() => new ServiceCollection().AddQuorateJobScope(name))
         );
     }
+
+    private static void Strict(HostApplicationBuilder builder) =>
+        builder.Services.ConfigureAll<QuorateClientOptions>(static o => o.Strict = QuorateStrictLevel.V0_5);
 
     private static Action<HostApplicationBuilder> Application(string name) => builder => builder.Environment.ApplicationName = name;
 

@@ -7,7 +7,7 @@ namespace Quorate.Shop;
 
 /// <summary>
 /// Sells under a lock, with a counter in a group, a state machine and a job. It prints "sold TOKEN SALE ENTRY" when all three are
-/// acknowledged, and "receipt SALE" when the job runs.
+/// acknowledged, and "receipt SALE" when the job runs. With the setting OnlyReceipts, it only enqueues a job for each line of its input.
 /// </summary>
 public static class Checkout
 {
@@ -24,7 +24,11 @@ public static class Checkout
         await host.StartAsync();
         await (host.Services.GetService<Shell.QuorateMember>()?.Ready ?? Task.CompletedTask);
         Console.WriteLine($"release {typeof(QuorateClient).Assembly.GetName().Version!.ToString(3)}");
-        await SellAsync(host.Services.GetRequiredService<QuorateClient>(), Task.Run(Console.In.ReadLine));
+        if (builder.Configuration["OnlyReceipts"] is null)
+            await SellAsync(host.Services.GetRequiredService<QuorateClient>(), Task.Run(Console.In.ReadLine));
+        else
+            while (Console.ReadLine() is { } sale)
+                await host.Services.GetRequiredService<QuorateJobs>().TryEnqueueAsync(sale, new Receipt(long.Parse(sale)), TimeSpan.Zero);
         await host.StopAsync();
     }
 

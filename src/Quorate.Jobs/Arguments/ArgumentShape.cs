@@ -1,0 +1,208 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Quorate.Jobs;
+
+/// <summary>
+/// Describes what deserialized arguments hold at each JSON path: the kinds of the values at <c>Items[].Price</c>, and the names of an enum's
+/// value at <c>Plan=2</c>. The producer stores its description in the ticket, and the worker compares it with its own.
+/// </summary>
+[UnconditionalSuppressMessage("Trimming", "IL2067", Justification = Optional)]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Optional)]
+[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Optional)]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Optional)]
+internal sealed class ArgumentShape
+{
+    public const string Optional = "A member whose metadata was trimmed is not checked.";
+
+    public const string Record = "object";
+    public const string Dictionary = "dictionary";
+    public const string List = "list";
+    public const string Set = "set";
+    public const string Computed = "computed";
+
+    /// <summary>A value that the application converts or discards itself, so any stored value is acceptable.</summary>
+    public const string Any = "any";
+
+    private const int MaxStoredPaths = 256;
+
+    private readonly QuorateClientSerializer _serializer;
+    private readonly HashSet<object> _visited = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<string, SortedSet<string>> _kinds;
+    private readonly Dictionary<string, (string Parent, JsonTypeInfo Owner, JsonPropertyInfo Property)> _defaults = [];
+
+    public ArgumentShape(QuorateClientSerializer serializer, object? arguments, Type type)
+    {
+        _serializer = serializer;
+        bool ignoresCase = serializer.GetJsonContract(type)?.Options.PropertyNameCaseInsensitive == true;
+        _kinds = new(ignoresCase ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal);
+        Add(arguments, type, "");
+    }
+
+    public IEqualityComparer<string> PathComparer => _kinds.Comparer;
+
+    /// <summary>Gets the paths of objects that have fields, none of which is stored.</summary>
+    public HashSet<string> Unstored { get; } = [];
+
+    public static string PathOf(string parent, string name) => parent.Length == 0 ? name : $"{parent}.{name}";
+
+    public static string NameOf(string path) => path.Length == 0 ? "the object" : path;
+
+    public static bool IsOfFramework(Type type) =>
+        type.Namespace is { } name && (name == "System" || name.StartsWith("System.", StringComparison.Ordinal));
+
+    /// <summary>Determines whether a value is the default of a struct. Such an immutable array cannot be enumerated.</summary>
+    public static bool IsUninitialized(object value) =>
+        value is ValueType && value.Equals(RuntimeHelpers.GetUninitializedObject(value.GetType()));
+
+    /// <summary>Gets the kinds at a path. They are empty if it holds only null, and null if the type has no such path.</summary>
+    public IReadOnlySet<string>? KindsAt(string path) => _kinds.GetValueOrDefault(path);
+
+    /// <summary>Lists the required properties that hold null or zero, with the paths of their objects.</summary>
+    /// <param name="isStored">Determines whether the JSON has a path.</param>
+    public IEnumerable<(string Path, string Parent)> FindUnset(Func<string, bool> isStored) =>
+        _defaults
+            .Where(one => !isStored(one.Key) && IsRequired(one.Value.Owner, one.Value.Property))
+            .Select(static one => (one.Key, one.Value.Parent));
+
+    public Dictionary<string, string> ToStored() =>
+        _kinds
+            .Where(static one => one.Key.Length > 0 && one.Value.Count > 0)
+            .Take(MaxStoredPaths)
+            .ToDictionary(static one => one.Key, static one => string.Join('|', one.Value));
+
+    private static bool IsComputed(JsonTypeInfo owner, JsonPropertyInfo property) =>
+        property.Set is null && ParameterOf(owner, property) is null;
+
+    private static bool IsRequired(JsonTypeInfo owner, JsonPropertyInfo property)
+    {
+        var parameter = ParameterOf(owner, property);
+        var omitted = (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition
+            ?? owner.Options.DefaultIgnoreCondition;
+        if (parameter is { HasDefaultValue: true } || omitted == JsonIgnoreCondition.WhenWritingDefault)
+            return false;
+        if (property.PropertyType.IsValueType)
+            return Nullable.GetUnderlyingType(property.PropertyType) is null;
+        return NullabilityOf(property) switch
+        {
+            NullabilityState.Unknown => parameter is not null && omitted == JsonIgnoreCondition.Never,
+            var state => state == NullabilityState.NotNull,
+        };
+    }
+
+    private static NullabilityState NullabilityOf(JsonPropertyInfo property) =>
+        property.AttributeProvider switch
+        {
+            _ when AppContext.TryGetSwitch("System.Reflection.NullabilityInfoContext.IsSupported", out bool isSupported) && !isSupported =>
+                NullabilityState.Unknown,
+            PropertyInfo member => new NullabilityInfoContext().Create(member).ReadState,
+            FieldInfo member => new NullabilityInfoContext().Create(member).ReadState,
+            _ => NullabilityState.Unknown,
+        };
+
+    private static ParameterInfo? ParameterOf(JsonTypeInfo owner, JsonPropertyInfo property)
+    {
+        string name = (property.AttributeProvider as MemberInfo)?.Name ?? property.Name;
+        return owner
+            .Type.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+            .SelectMany(static constructor => constructor.GetParameters())
+            .FirstOrDefault(parameter => name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase));
+    }
+
+    private static Type? InterfaceOf(Type type, Type generic) =>
+        type.GetInterfaces().Prepend(type).FirstOrDefault(one => one.IsGenericType && one.GetGenericTypeDefinition() == generic);
+
+    private SortedSet<string> At(string path) =>
+        _kinds.TryGetValue(path, out var kinds) ? kinds : _kinds[path] = new(StringComparer.Ordinal);
+
+    private void Add(object? value, Type declared, string path)
+    {
+        At(path);
+        if (value is null)
+            return;
+        var contract = _serializer.GetJsonContract(Nullable.GetUnderlyingType(declared) ?? declared);
+        if (contract is null or { Kind: JsonTypeInfoKind.None })
+            AddScalar(value, path, isConverted: false);
+        else if (!_visited.Add(value) || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
+            return;
+        else if (contract.Kind == JsonTypeInfoKind.Object)
+            AddObject(value, contract, path);
+        else
+            AddCollection(value, contract, path);
+    }
+
+    private void AddScalar(object value, string path, bool isConverted)
+    {
+        if (value is not Enum member)
+        {
+            At(path)
+                .Add(!isConverted && value is IComparable or Uri or byte[] && IsOfFramework(value.GetType()) ? value.GetType().Name : Any);
+            return;
+        }
+        At(path).Add(nameof(Enum));
+        var type = member.GetType();
+        Func<Enum, bool> isPart = type.IsDefined(typeof(FlagsAttribute)) ? member.HasFlag : member.Equals;
+        At($"{path}={member:D}").UnionWith(Enum.GetNames(type).Where(name => isPart((Enum)Enum.Parse(type, name))));
+    }
+
+    private void AddObject(object value, JsonTypeInfo contract, string path)
+    {
+        At(path).Add(Record);
+        if (contract.PolymorphismOptions is { } polymorphism)
+        {
+            At(PathOf(path, polymorphism.TypeDiscriminatorPropertyName)).Add(Any);
+            contract = _serializer.GetJsonContract(value.GetType()) ?? contract;
+        }
+        if (
+            _serializer.IsLossless
+            && path.Length > 0
+            && contract.Properties.All(property => IsComputed(contract, property))
+            && ArgumentLoss.FieldsOf(contract.Type).Length > 0
+        )
+            Unstored.Add(path);
+        foreach (var property in contract.Properties)
+            AddProperty(value, contract, property, path);
+    }
+
+    private void AddProperty(object owner, JsonTypeInfo contract, JsonPropertyInfo property, string parent)
+    {
+        string path = PathOf(parent, property.Name);
+        if (property.IsExtensionData || property.Get is null)
+        {
+            At(property.IsExtensionData ? parent : path).Add(Any);
+            return;
+        }
+        if (IsComputed(contract, property))
+        {
+            At(path).Add(Computed);
+            return;
+        }
+        object? value = property.Get(owner);
+        if (value is null || IsUninitialized(value))
+            _defaults[path] = (parent, contract, property);
+        if (value is not null && property.CustomConverter is not null)
+            AddScalar(value, path, isConverted: true);
+        else
+            Add(value, property.PropertyType, path);
+    }
+
+    private void AddCollection(object value, JsonTypeInfo contract, string path)
+    {
+        var element = InterfaceOf(contract.Type, typeof(IEnumerable<>))?.GenericTypeArguments[0] ?? typeof(object);
+        if (contract.Kind == JsonTypeInfoKind.Dictionary)
+        {
+            At(path).Add(Dictionary);
+            foreach (object? entry in (value as IDictionary)?.Values ?? Array.Empty<object>())
+                Add(entry, element.GenericTypeArguments.LastOrDefault() ?? element, path + "[]");
+            return;
+        }
+        At(path).Add(InterfaceOf(value.GetType(), typeof(ISet<>)) is null ? List : Set);
+        if (value is IEnumerable items && !IsUninitialized(value))
+            foreach (object? item in items)
+                Add(item, element, path + "[]");
+    }
+}
