@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text;
+using Quorate.Commands;
 using Quorate.Http.Data;
 using Quorate.Http.Responses;
 
@@ -16,14 +18,29 @@ internal static class JobsCommand
             HelpName = "SCOPE",
             Recursive = true,
         };
-        var command = new Command("jobs", "List, run, pause, cancel or remove jobs.")
+        var command = new Command("jobs", "List, run, pause, cancel, replace or remove jobs.")
         {
             Change("run", scope, "Add one run of a job, even if the job is paused.", RunAsync),
             Change("pause", scope, "Skip a job's occurrences until it is resumed. One-off jobs wait instead.", static (jobs, name, stop) =>
                 jobs.PauseAsync(name, stop)
             ),
             Change("resume", scope, "Resume a paused job.", static (jobs, name, stop) => jobs.ResumeAsync(name, stop)),
-            Cancel(scope),
+            Status(scope),
+            End(
+                "cancel",
+                scope,
+                "Cancel a one-off job. Exits with 3 if it is running or does not exist.",
+                static (jobs, id, stop) => jobs.CancelAsync(id, stop),
+                JobApi.NotCanceled
+            ),
+            End(
+                "stop",
+                scope,
+                "Cancel a one-off job, even if it is running. Exits with 3 if it does not exist.",
+                static (jobs, id, stop) => jobs.StopAsync(id, stop),
+                JobApi.NotFound
+            ),
+            Replace(scope),
             Change(
                 "remove",
                 scope,
@@ -100,15 +117,82 @@ internal static class JobsCommand
         : run.Error is null ? "succeeded"
         : "failed";
 
-    private static Command Cancel(Option<string> scope)
+    private static Argument<string> Id() => new("ID") { Description = "Id of the one-off job" };
+
+    private static Command Status(Option<string> scope)
     {
-        var id = new Argument<string>("ID") { Description = "Id of the one-off job" };
-        var command = new Command("cancel", "Cancel a one-off job. Exits with 3 if it is running or does not exist.") { id };
+        var id = Id();
+        var command = new Command("status", "Show the state of a one-off job. Exits with 3 if it has finished or does not exist.") { id };
+        var options = new ClientCommandOptions(command);
+        options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
+        {
+            if (
+                await new QuorateJobs(client).InScope(parsed.GetValue(scope)).GetStatusAsync(parsed.GetValue(id)!, cancelled) is not { } job
+            )
+                return Program.Fail(JobApi.NotFound(parsed.GetValue(id)!), ClientCommandOptions.NotFound);
+            if (options.IsJson(parsed))
+                DataOutput.WriteLine(JobStatusJson.Of(job));
+            else
+                Print(JobStatusJson.Of(job));
+            return 0;
+        });
+        return command;
+    }
+
+    private static void Print(JobStatusJson job)
+    {
+        Console.WriteLine(DataOutput.Sanitize($"{job.Id}: {job.Name}"));
+        Print("state", job.State);
+        Print("due", job.Due);
+        Print("attempts", job.Attempts.ToString(CultureInfo.InvariantCulture));
+        if (job.Error is { } error)
+            Print("last error", error);
+    }
+
+    private static Command Replace(Option<string> scope)
+    {
+        var id = Id();
+        var json = new Option<string>("--arguments") { Description = "New arguments (default: unchanged)", HelpName = "JSON" };
+        var delay = new DurationOption("--delay", "Time until the job is due (default: unchanged)");
+        var command = new Command(
+            "replace",
+            "Stop a one-off job, and enqueue it with new arguments or a new time. Exits with 3 if it does not exist."
+        )
+        {
+            id,
+            json,
+            delay,
+        };
         var options = new ClientCommandOptions(command, hasJson: false);
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
-            await new QuorateJobs(client).InScope(parsed.GetValue(scope)).CancelAsync(parsed.GetValue(id)!, cancelled)
+        {
+            byte[]? arguments = parsed.GetValue(json) is { } text ? Encoding.UTF8.GetBytes(text) : null;
+            if (JobApi.CheckReplacement(arguments, delay.Of(parsed)) is { } invalid)
+                throw new CommandException(invalid);
+            return await new QuorateJobs(client)
+                .InScope(parsed.GetValue(scope))
+                .EditAsync(parsed.GetValue(id)!, arguments, delay.Of(parsed), cancelled)
                 ? 0
-                : Program.Fail(JobApi.NotCanceled(parsed.GetValue(id)!), ClientCommandOptions.NotFound)
+                : Program.Fail(JobApi.NotFound(parsed.GetValue(id)!), ClientCommandOptions.NotFound);
+        });
+        return command;
+    }
+
+    private static Command End(
+        string verb,
+        Option<string> scope,
+        string description,
+        Func<QuorateJobs, string, CancellationToken, Task<bool>> end,
+        Func<string, string> describeFailure
+    )
+    {
+        var id = Id();
+        var command = new Command(verb, description) { id };
+        var options = new ClientCommandOptions(command, hasJson: false);
+        options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
+            await end(new QuorateJobs(client).InScope(parsed.GetValue(scope)), parsed.GetValue(id)!, cancelled)
+                ? 0
+                : Program.Fail(describeFailure(parsed.GetValue(id)!), ClientCommandOptions.NotFound)
         );
         return command;
     }

@@ -56,6 +56,24 @@ public sealed class JobPageTests(CoordinationCluster cluster)
         Assert.True(await jobs.RemoveAsync("Reminder"));
     }
 
+    [Fact]
+    public async Task A_one_off_job_is_found_by_its_id_and_stopped()
+    {
+        await using var client = cluster.Connect("reminders");
+        var jobs = new QuorateJobs(client).InScope("shop");
+        Assert.True(await jobs.TryEnqueueAsync(Hostile, new Reminder("ada")));
+        await using var tab = await cluster.OpenAsync("jobs");
+
+        await tab.Button("Find a job: Reminder in shop").ClickAsync();
+        await tab.Field("Job id").FillAsync(Hostile);
+        await tab.Button("Show its status").ClickAsync();
+        await Expect(tab.Dialog).ToContainTextAsync("Reminder is queued, with 0 attempts");
+        await tab.ChooseAsync("Stop and discard the job");
+
+        await Expect(tab.Link("0 pending")).ToBeVisibleAsync();
+        Assert.True(await jobs.RemoveAsync("Reminder"));
+    }
+
     [QuorateJobName("Reminder")]
     private sealed record Reminder(string To) : IQuorateJobArguments;
 

@@ -357,6 +357,7 @@ internal static class OperationTable
             Http("/api/services", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http("/api/state-machines", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http("/api/jobs", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/jobs/{**key}", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http("/api/jobs/{**key}", Permission.ReadAndWrite, ServesData, HttpVerb.Post, HttpVerb.Delete);
             Http("/api/memory", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http("/api/primitives", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);

@@ -68,7 +68,7 @@ internal sealed class DataApi
             new("/api/locks/" + HttpRoute.CatchAll, locks.HandleAsync) { DisplayPathOverride = "/api/locks/NAME" },
             new("/api/elections/" + HttpRoute.CatchAll, elections.HandleAsync) { DisplayPathOverride = "/api/elections/NAME" },
             .. new ServiceApi(member, answers).Routes,
-            .. new JobApi(member, answers).Routes,
+            .. new JobApi(member, uploads, answers).Routes,
             new("/api/state-machines", answers.Wrap(new StateMachineApi(member).ListAsync)),
             new("/api/groups", answers.Wrap(context => ListGroupsAsync(context, member))),
             .. new SessionApi(member, answers).Routes,

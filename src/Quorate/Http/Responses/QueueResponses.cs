@@ -125,4 +125,29 @@ internal sealed record JobRunJson(string Scheduled, string Started, string? Fini
             );
 }
 
+/// <summary>An unfinished one-off job.</summary>
+/// <param name="Name">The name of the job's type.</param>
+/// <param name="Due">The time at which the job is or was due.</param>
+/// <param name="Attempts">The number of attempts that have started.</param>
+/// <param name="Error">The error of the latest failed attempt, or the reason why the job was postponed.</param>
+internal sealed record JobStatusJson(
+    string Id,
+    string Name,
+    [property: AllowedValues("delayed", "queued", "running", "dead")] string State,
+    string Due,
+    int Attempts,
+    string? Error
+) : ResponseJson
+{
+    public static JobStatusJson Of(QuorateJobStatus job) =>
+        new(
+            job.Id,
+            job.Name,
+            job.State == QuorateJobState.DeadLetter ? "dead" : job.State.ToString().ToLowerInvariant(),
+            TimeOf(job.DueAt),
+            job.Attempts,
+            job.LastError
+        );
+}
+
 internal sealed record JobsJson(IReadOnlyList<JobJson> Jobs) : ResponseJson;

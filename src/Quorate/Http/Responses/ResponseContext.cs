@@ -32,6 +32,7 @@ internal abstract record ResponseJson;
 [JsonSerializable(typeof(ItemValueJson))]
 [JsonSerializable(typeof(JobJson))]
 [JsonSerializable(typeof(JobsJson))]
+[JsonSerializable(typeof(JobStatusJson))]
 [JsonSerializable(typeof(LeaseJson))]
 [JsonSerializable(typeof(LockDetailsJson))]
 [JsonSerializable(typeof(LockListingJson))]

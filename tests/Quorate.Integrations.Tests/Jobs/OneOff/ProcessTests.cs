@@ -163,13 +163,16 @@ public sealed class ProcessTests : LetterHost
 
         Assert.Matches("(?s)Letter: one-off.*next run +2026-03-27T01:00:30Z.*pending 3.*delayed +3", Run().AssertSuccess());
         Assert.Equal((0, 3), (Run("cancel", "a").Code, Run("cancel", "a").Code));
+        Run("replace", "c", "--arguments", """{"to":"eve"}""").AssertSuccess();
+        Assert.Matches("(?s)c: Letter.*state +delayed.*due +2026-03-27T03:00:30Z.*attempts +0", Run("status", "c").AssertSuccess());
+        Assert.Equal((0, 3, 3), (Run("stop", "c").Code, Run("status", "c").Code, Run("replace", "c", "--delay", "1h").Code));
         Assert.Matches("^[^\n]*without arguments[^\n]*\n$", Run("run", "Letter").Error);
         Run("remove", "Letter").AssertSuccess();
 
         await using var client = QuorateClient.Create(cluster.Servers);
         Assert.Empty(await client.ListPrimitivesAsync("jobs.shop:on").ToListAsync());
         await Wait.UntilAsync(() => File.ReadAllText(audit).Contains("jobs.shop:remove:Letter"));
-        Assert.Contains("jobs.shop:cancel:Letter", await File.ReadAllTextAsync(audit));
+        Assert.All(["cancel", "replace", "stop"], action => Assert.Contains($"jobs.shop:{action}:Letter", File.ReadAllText(audit)));
     }
 
     [Fact]
@@ -184,6 +187,36 @@ public sealed class ProcessTests : LetterHost
         foreach (var (path, status) in new[] { ("b%2F1/cancel", 204), ("b%2F1/cancel", 404), ("Letter/run", 400) })
             Assert.Equal(status, (int)(await http.PostAsync($"/api/jobs/{path}?scope=shop", null)).StatusCode);
         Assert.Equal(1, (int)JsonNode.Parse(await http.GetStringAsync("/api/jobs"))!["jobs"]![0]!["delayed"]!);
+    }
+
+    [Fact]
+    public async Task HTTP_shows_replaces_and_stops_a_job_and_a_reader_may_only_see_it()
+    {
+        using var directory = new TemporaryDirectory();
+        string users = directory.PathOf("users");
+        const string All = "read=jobs.shop: write=jobs.shop: hold=jobs.shop:";
+        string secret = QuickSecret.Of("password");
+        await File.WriteAllLinesAsync(users, [$"anyone - {All}", $"writer {secret} {All}", $"reader {secret} read=jobs.shop:"]);
+        await using var cluster = await ProcessCluster.StartAsync(1, $"users={users}", "httpChanges=users");
+        await using var client = QuorateClient.Create(cluster.Servers);
+        using var http = cluster[0].CreateHttpClient();
+        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String("writer:password"u8));
+        var jobs = new QuorateJobs(client).InScope("shop");
+        Assert.True(await jobs.TryEnqueueAsync("a", Ada, Hour) && await jobs.TryEnqueueAsync("b/1", Bob));
+        async Task<int> PostAsync(string path, string body = "")
+        {
+            using var content = new StringContent(body, null, "application/json");
+            return (int)(await http.PostAsync($"/api/jobs/{path}scope=shop", content)).StatusCode;
+        }
+
+        Assert.Equal((400, 400), (await PostAsync("b%2F1/replace?"), await PostAsync("b%2F1/replace?", "5")));
+        Assert.Equal((204, 204), (await PostAsync("b%2F1/replace?", """{"to":"eve"}"""), await PostAsync("b%2F1/replace?delay=1h&")));
+        Assert.Equal((204, 404), (await PostAsync("a/stop?"), await PostAsync("a/stop?")));
+        Assert.Equal("eve", (await client.GetMap<string, Letter>((await jobs.ListAsync())[0].ArgumentsMapName!).GetAsync("b/1"))!.Value.To);
+
+        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String("reader:password"u8));
+        Assert.Equal((403, 403), (await PostAsync("b%2F1/replace?delay=1h&"), await PostAsync("b%2F1/stop?")));
+        Assert.Equal("delayed", (string?)JsonNode.Parse(await http.GetStringAsync("/api/jobs/b%2F1/status?scope=shop"))!["state"]);
     }
 
     private static async Task<int> FillAsync(Func<int, Task> add)

@@ -264,6 +264,15 @@ export interface JobRun {
   error?: string;
 }
 
+export interface JobStatus {
+  id: string;
+  name: string;
+  state: 'delayed' | 'queued' | 'running' | 'dead';
+  due: string;
+  attempts: number;
+  error?: string;
+}
+
 export interface Jobs {
   jobs: Job[];
 }

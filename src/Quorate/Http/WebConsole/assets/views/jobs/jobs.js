@@ -10,7 +10,7 @@ import { ErrorNotice, loaded, toast, useAction } from '../../ui/feedback.js';
 import { Badge, Card, Empty, Name, PageHeader } from '../../ui/layout.js';
 import { table } from '../../ui/table.js';
 
-/** @import { Job, Jobs as JobList } from '../../lib/responses.js' */
+/** @import { Job, JobStatus, Jobs as JobList } from '../../lib/responses.js' */
 
 /** @param {import('preact').ComponentChildren} text */
 const detail = text => h('small', { class: 'coordination-detail' }, text);
@@ -22,6 +22,7 @@ export function Jobs() {
   const poll = usePoll(signal => /** @type {Promise<JobList>} */ (requestJson('api/jobs', { signal })), []);
   const { busy, error, run } = useAction();
   const [canceling, setCanceling] = useState(/** @type {Job | null} */ (null));
+  const [finding, setFinding] = useState(/** @type {Job | null} */ (null));
 
   /** @type {(job: Job, key: string, text: string, done: string) => import('preact').ComponentChild} */
   const action = ({ name, scope }, key, text, done) => h(Button, {
@@ -33,6 +34,7 @@ export function Jobs() {
     h(PageHeader, { title: 'Jobs', description: 'The scheduled and one-off jobs of your applications. Times are in UTC.' }),
     h(ErrorNotice, { error }),
     canceling && h(CancelDialog, { scope: canceling.scope, onClose: () => setCanceling(null) }),
+    finding && h(FindDialog, { scope: finding.scope, onClose: () => setFinding(null) }),
     h(Card, null, loaded(poll, ({ jobs }) => table({
       label: 'Jobs', rows: jobs, key: job => job.queue,
       empty: h(Empty, { title: 'No jobs' }, 'A job is listed when an application that calls AddQuorateJob has started.'),
@@ -46,6 +48,7 @@ export function Jobs() {
         {
           title: 'Actions', kind: 'actions',
           cell: job => [
+            job.argumentsMap && h(Button, { label: labelOf('Find a job', job), onClick: () => setFinding(job) }, 'Find a job'),
             job.argumentsMap ? h(Button, { label: labelOf('Cancel a job', job), onClick: () => setCanceling(job) }, 'Cancel a job')
               : action(job, 'run', 'Run now', 'One run was added to the queue.'),
             job.paused ? action(job, 'resume', 'Resume', 'The job was resumed.') : action(job, 'pause', 'Pause', 'The job was paused.'),
@@ -62,6 +65,28 @@ function CancelDialog({ scope, onClose }) {
     .then(() => toast('The job was canceled.'));
   return h(Dialog, { title: 'Cancel a one-off job', action: 'Discard the job', danger: true, onSubmit, onClose },
     h(TextField, { label: 'Job id', value: id, onChange: setId, required: true, hint: 'A job that is running cannot be canceled.' }));
+}
+
+/** @param {{scope?: string, onClose: () => void}} props */
+function FindDialog({ scope, onClose }) {
+  const [id, setId] = useState('');
+  const [job, setJob] = useState(/** @type {JobStatus | null} */ (null));
+  const { busy, error, run } = useAction();
+  const onClick = () => run(async () => {
+    setJob(null);
+    setJob(await /** @type {Promise<JobStatus>} */ (requestJson('api/jobs/', { query: { name: id, key: 'status', scope } })));
+  });
+  const onSubmit = () => request('api/jobs/', { method: 'POST', query: { name: job?.id, key: 'stop', scope } })
+    .then(() => toast('The job was stopped.'));
+  if (job) {
+    return h(Dialog, { title: h(Name, { text: job.id }), action: 'Stop and discard the job', danger: true, onSubmit, onClose },
+      h('p', null, h(Name, { text: job.name }), ` is ${job.state}, with ${count(job.attempts, 'attempt')}. Due: ${dateTime(job.due)}`),
+      job.error && h('p', null, job.error));
+  }
+  return h(Dialog, { title: 'Find a one-off job', onClose },
+    h(TextField, { label: 'Job id', value: id, onChange: setId, required: true }),
+    h(Button, { disabled: busy || !id, onClick }, 'Show its status'),
+    h(ErrorNotice, { error }));
 }
 
 /** @param {Job} job */
