@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -200,7 +201,7 @@ public sealed class ProcessTests : LetterHost
         await using var cluster = await ProcessCluster.StartAsync(1, $"users={users}", "httpChanges=users");
         await using var client = QuorateClient.Create(cluster.Servers);
         using var http = cluster[0].CreateHttpClient();
-        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String("writer:password"u8));
+        await SignInAsync(http, "writer");
         var jobs = new QuorateJobs(client).InScope("shop");
         Assert.True(await jobs.TryEnqueueAsync("a", Ada, Hour) && await jobs.TryEnqueueAsync("b/1", Bob));
         async Task<int> PostAsync(string path, string body = "")
@@ -214,9 +215,16 @@ public sealed class ProcessTests : LetterHost
         Assert.Equal((204, 404), (await PostAsync("a/stop?"), await PostAsync("a/stop?")));
         Assert.Equal("eve", (await client.GetMap<string, Letter>((await jobs.ListAsync())[0].ArgumentsMapName!).GetAsync("b/1"))!.Value.To);
 
-        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String("reader:password"u8));
+        await SignInAsync(http, "reader");
         Assert.Equal((403, 403), (await PostAsync("b%2F1/replace?delay=1h&"), await PostAsync("b%2F1/stop?")));
         Assert.Equal("delayed", (string?)JsonNode.Parse(await http.GetStringAsync("/api/jobs/b%2F1/status?scope=shop"))!["state"]);
+    }
+
+    private static async Task SignInAsync(HttpClient http, string user)
+    {
+        http.DefaultRequestHeaders.Remove("Quorate-Token");
+        using var response = await http.PostAsJsonAsync("/api/login", new { user, password = "password" });
+        http.DefaultRequestHeaders.Add("Quorate-Token", (string?)JsonNode.Parse(await response.Content.ReadAsStringAsync())!["token"]);
     }
 
     private static async Task<int> FillAsync(Func<int, Task> add)
