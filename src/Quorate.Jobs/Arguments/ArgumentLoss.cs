@@ -95,7 +95,7 @@ internal sealed class ArgumentLoss
                 : $"{ArgumentShape.NameOf(path)} is an inline array or a fixed buffer, which is not stored";
         if (CompareFields(original, copy, path) is { } loss)
             return loss;
-        return path.Length > 0 && !original.Equals(copy) && StaticObjects.FieldOf(original) is { } constant
+        return path.Length > 0 && StaticObjects.FieldOf(original) is { } constant && !original.Equals(copy)
             ? $"{path} is taken from {constant.DeclaringType!.Name}.{NameOf(constant)}, but is read as an object that does not equal it"
             : null;
     }

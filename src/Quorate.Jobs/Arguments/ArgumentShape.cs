@@ -56,8 +56,16 @@ internal sealed class ArgumentShape
         type.Namespace is { } name && (name == "System" || name.StartsWith("System.", StringComparison.Ordinal));
 
     /// <summary>Determines whether a value is the default of a struct. Such an immutable array cannot be enumerated.</summary>
+    /// <remarks>The application's <c>Equals</c> may throw for such a value, and that of an inline array always does.</remarks>
     public static bool IsUninitialized(object value) =>
-        value is ValueType && value.Equals(RuntimeHelpers.GetUninitializedObject(value.GetType()));
+        value switch
+        {
+            not ValueType => false,
+            IComparable and not ITuple when value is Enum || IsOfFramework(value.GetType()) => value.Equals(
+                RuntimeHelpers.GetUninitializedObject(value.GetType())
+            ),
+            _ => ArgumentLoss.FieldsOf(value.GetType()).All(field => field.GetValue(value) is not { } part || IsUninitialized(part)),
+        };
 
     /// <summary>Gets the kinds at a path. They are empty if it holds only null, and null if the type has no such path.</summary>
     public IReadOnlySet<string>? KindsAt(string path) => _kinds.GetValueOrDefault(path);

@@ -24,7 +24,12 @@ public sealed class ArgumentSearch : JobHost
     private static void Judge(TypeChange change, bool isStrict, string? seen, string reports)
     {
         var draft = change.Draft;
-        string[] objects = [.. draft.Members.Where(static one => MemberKind.Objects.Contains(one.Kind)).Select(static one => one.Name)];
+        string[] objects =
+        [
+            .. draft
+                .Members.Where(static one => MemberKind.Objects.Contains(one.Kind))
+                .SelectMany(static one => new[] { one.Name, $"as {one.Kind.Type}." }),
+        ];
         string[] changed = draft.Change is Change.None or Change.Reorder or Change.AddOptional
             ? []
             : [.. new[] { draft.Old?.Name, draft.New?.Name }.OfType<string>()];
