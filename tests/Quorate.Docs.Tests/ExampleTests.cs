@@ -138,9 +138,9 @@ public sealed partial class ExampleTests : IDisposable
 
     private WebApplicationBuilder CreateBuilder(string address, string code)
     {
-        var builder = WebApplication.CreateBuilder([$"--ConnectionStrings:quorate={address}", $"--Quorate:data={_data.Path}"]);
+        const string AsWithDotnetRun = "--environment=Development"; // a member may then run alone
+        var builder = WebApplication.CreateBuilder([AsWithDotnetRun, $"--ConnectionStrings:quorate={address}", $"--Quorate:data={_data.Path}"]);
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Environment.EnvironmentName = "Development"; // as with `dotnet run`, so that a member may run alone
         builder.Logging.ClearProviders();
         builder.Services.PostConfigure<QuorateOptions>(static options =>
             (options.ZooKeeper, options.SegmentBytes) = ("127.0.0.1:0", ClusterOptions.SmallSegmentBytes)

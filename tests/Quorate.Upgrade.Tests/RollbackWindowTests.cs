@@ -19,7 +19,7 @@ public sealed class RollbackWindowTests(ITestOutputHelper output) : IDisposable
         await RestartAsync(TestedCommand.Path, null);
         await Wait.UntilAsync(() => Rollback().GetProperty("until").ValueKind == JsonValueKind.String);
         Assert.InRange((Rollback().GetProperty("until").GetDateTimeOffset() - DateTimeOffset.UtcNow).TotalHours, 23.9, 24);
-        Assert.Matches($@"rollback +possible to release {release} until \d{{4}}-", Run("status").Output);
+        Assert.Matches($@"rollback\W+possible to release {release} until \d{{4}}-", Run("status").Output);
 
         await RestartAsync(TestedCommand.Path, " Hold ", "--audit-log", audit);
         Assert.True(Rollback().GetProperty("isHeld").GetBoolean());
@@ -36,7 +36,7 @@ public sealed class RollbackWindowTests(ITestOutputHelper output) : IDisposable
     {
         await StartAsync(EarlierRelease.Named(release).Command, null);
         await RestartAsync(TestedCommand.Path, "2s");
-        await _member.Process.WaitUntilAsync(() => _member.Process.Error.Contains("window has ended, because its time"), "the window ends");
+        await _member.Process.WaitUntilAsync(() => _member.Process.Output.Contains("window has ended, because its time"), "the window ends");
         AssertRefused(EarlierRelease.Named(release));
     }
 

@@ -37,7 +37,7 @@ public sealed class OverviewTests
         await using var tab = await ConsoleTab.OpenAsync(cluster.Url());
         await tab.Page.RouteAsync("**/api/status*", route => route.FulfillAsync(new() { Body = status.ToJsonString() }));
         await Matches(tab.Field("Fault tolerance"), "a member with a full disk does not count");
-        await Matches(tab.Field("Rollback"), "Not possible: the cluster uses the rules of release");
+        await Matches(tab.Main, "Rollback.*Not possible: the cluster uses the rules of release");
         await tab.Link("Groups").ClickAsync();
         await Matches(tab.Main, "The disk of member 1 is full.*All groups");
     }

@@ -21,7 +21,7 @@ public partial class ExampleSourceTests
     internal static string Normalize(IEnumerable<string> lines)
     {
         string code = string.Concat(lines.Where(line => !line.TrimStart().StartsWith("using Quorate", StringComparison.Ordinal)));
-        return Addresses().Replace(Layout().Replace(code, ""), "Create(member.Address)");
+        return Addresses().Replace(Layout().Replace(code, ""), "Create(member.Address");
     }
 
     private static SortedSet<string> Between(IEnumerable<string> files, string begin, string end)
@@ -48,7 +48,7 @@ public partial class ExampleSourceTests
         Assert.True(run.Count > 10);
     }
 
-    [GeneratedRegex("""Create\("[^"]*"\)""")]
+    [GeneratedRegex("""Create\("[^"]*"(?=[,)])""")]
     private static partial Regex Addresses();
 
     /// <summary>Matches white space and trailing commas.</summary>

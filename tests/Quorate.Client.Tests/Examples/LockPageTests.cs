@@ -23,7 +23,7 @@ public class LockPageTests(MemberFixture member) : IClassFixture<MemberFixture>
     public async Task A_client_takes_a_lock()
     {
         // printed
-        await using var quorate = QuorateClient.Create(member.Address);
+        await using var quorate = QuorateClient.Create(member.Address, o => o.Strict = QuorateStrictLevel.V0_5);
 
         await using (var grant = await quorate.GetLock("orders").AcquireAsync())
         {

@@ -5,7 +5,7 @@ using System.Net.Sockets;
 
 namespace Quorate.Integrations.Tests.Growth;
 
-/// <summary>The traffic between clients and a member, without pings.</summary>
+/// <summary>The traffic between clients and a member, without pings and acknowledgments.</summary>
 /// <param name="Commands">The requests that the member writes to its log.</param>
 /// <param name="Requests">All requests, including the commands.</param>
 /// <param name="Events">The changes and messages that the member has delivered.</param>
@@ -23,9 +23,11 @@ internal sealed class FrameCounter : IAsyncDisposable
     private const byte Change = 4;
     private const byte Ping = 6;
     private const byte Event = 9;
+    private const byte SessionKind = 0;
     private const byte MessagesKind = 251;
     private const byte TakeMessages = 5;
     private const int GreetingBytes = 4;
+    private const int CommandHeaderBytes = 17;
     private const int AskHeaderBytes = 18;
 
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -105,8 +107,13 @@ internal sealed class FrameCounter : IAsyncDisposable
         && frame.AsSpan(AskHeaderBytes) is [MessagesKind, .. var named]
         && named[sizeof(int) + BinaryPrimitives.ReadInt32LittleEndian(named)] == TakeMessages;
 
+    /// <summary>Determines whether a client confirms its answers. It does so once, in real time, after a burst of commands.</summary>
+    private static bool IsAcknowledgment(byte[] frame) => frame[0] == Command && frame[CommandHeaderBytes] == SessionKind;
+
     private void CountRequest(byte[] frame)
     {
+        if (IsAcknowledgment(frame))
+            return;
         if (frame[0] == Command)
             Interlocked.Increment(ref _commands);
         if (frame[0] != Ping && (frame[0] != Ask || _countsReads))
