@@ -139,7 +139,11 @@ public sealed partial class ExampleTests : IDisposable
     private WebApplicationBuilder CreateBuilder(string address, string code)
     {
         const string AsWithDotnetRun = "--environment=Development"; // a member may then run alone
-        var builder = WebApplication.CreateBuilder([AsWithDotnetRun, $"--ConnectionStrings:quorate={address}", $"--Quorate:data={_data.Path}"]);
+        var builder = WebApplication.CreateBuilder([
+            AsWithDotnetRun,
+            $"--ConnectionStrings:quorate={address}",
+            $"--Quorate:data={_data.Path}",
+        ]);
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders();
         builder.Services.PostConfigure<QuorateOptions>(static options =>

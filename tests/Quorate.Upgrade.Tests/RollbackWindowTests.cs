@@ -36,7 +36,10 @@ public sealed class RollbackWindowTests(ITestOutputHelper output) : IDisposable
     {
         await StartAsync(EarlierRelease.Named(release).Command, null);
         await RestartAsync(TestedCommand.Path, "2s");
-        await _member.Process.WaitUntilAsync(() => _member.Process.Output.Contains("window has ended, because its time"), "the window ends");
+        await _member.Process.WaitUntilAsync(
+            () => _member.Process.Output.Contains("window has ended, because its time"),
+            "the window ends"
+        );
         AssertRefused(EarlierRelease.Named(release));
     }
 
