@@ -94,6 +94,8 @@ internal static class PrimitiveDeletion
     /// <summary>Deletes all parts of a state machine, because no copy could open the rest.</summary>
     private static async Task<bool> DeleteMachineAsync(ConnectedGroup group, MachineStore machine, CancellationToken cancellationToken)
     {
+        if (await machine.ReadCopiesAsync(cancellationToken).ConfigureAwait(false) is [{ Copy: var open }, ..])
+            throw new PrimitiveInUseException($"Cannot delete {machine}: copy {open.Name} is open. Close all copies first.");
         bool hadCatalog = await machine.DeleteSnapshotsAsync(cancellationToken).ConfigureAwait(false);
         await machine.Log.DeleteAsync(cancellationToken).ConfigureAwait(false);
         var log = group.RowsOf(PrimitiveKind.Log, machine.Log.Name).InThisCluster();

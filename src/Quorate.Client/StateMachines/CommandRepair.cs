@@ -37,6 +37,22 @@ internal static class CommandRepair
         if (await FindObstacleAsync(store, catalog, command, token).ConfigureAwait(false) is { } obstacle)
             throw new InvalidOperationException($"Cannot fail command {command} of {store}: {obstacle}");
         await store.UpdateCatalogAsync(current => current.WithFailed(command), token).ConfigureAwait(false);
+        await AppendCheckpointAsync(store, token).ConfigureAwait(false);
+    }
+
+    /// <summary>Makes a copy that was unreachable read the catalog before it answers a later call.</summary>
+    private static async Task AppendCheckpointAsync(MachineStore store, CancellationToken token)
+    {
+        try
+        {
+            await store
+                .Log.AppendAsync(new MachineRecord(Guid.NewGuid(), Version: 1, store.Client.TestTime).ToBytes(), token)
+                .ConfigureAwait(false);
+        }
+        catch (QuorateUnavailableException refusal) when (refusal.IsFull)
+        {
+            store.Client.LogWarning($"The cluster is full, so a returning copy of {store} learns of the repair only after a second.");
+        }
     }
 
     private static async Task<string?> FindObstacleAsync(MachineStore store, Catalog catalog, CommandId command, CancellationToken token)

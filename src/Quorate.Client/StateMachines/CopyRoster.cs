@@ -11,6 +11,7 @@ internal sealed class CopyRoster(MachineCopy copy) : IAsyncDisposable
     private long? _entryVersion;
     private long _keepsAbsentUntil;
     private bool _wasDenied;
+    private bool _hasWarnedOfStart;
     private volatile Dictionary<string, string> _copyLackingName = [];
 
     public List<CopyEntry> Others { get; private set; } = [];
@@ -28,8 +29,7 @@ internal sealed class CopyRoster(MachineCopy copy) : IAsyncDisposable
     public async ValueTask<int> ChooseVersionAsync(MachineState state)
     {
         int current = state.Version;
-        bool mayRaise = current < copy.Class.Version && (copy.HasStarted || state is { LoadedAt: 0, Position: <= 1 });
-        return mayRaise && CommonVersion(current) > current
+        return current < copy.Class.Version && CommonVersion(current) > current && MayRaise(state)
             ? CommonVersion(current, [.. Others, .. await copy.Store.ReadCopiesAsync(CancellationToken.None).ConfigureAwait(false)])
             : current;
     }
@@ -55,7 +55,10 @@ internal sealed class CopyRoster(MachineCopy copy) : IAsyncDisposable
             copy.Class.CommandNames,
             copy.Class.Build,
             copy.Progress
-        );
+        )
+        {
+            CommandTypes = copy.Class.CommandTypes,
+        };
         if (entry == _registered || IsReadOnly)
             return;
         byte[] value = JsonSerializer.SerializeToUtf8Bytes(entry, MachineJson.Default.CopyEntry);
@@ -81,27 +84,48 @@ internal sealed class CopyRoster(MachineCopy copy) : IAsyncDisposable
                 $"Cannot open {copy.Store}: {copy.Class.State.Type} has other fields than the open copy {found.Copy.Name}, but the same "
                     + $"version. If you have changed the class, mark it with [StateMachineVersion({copy.Class.Version + 1})]."
             );
-        foreach (var other in Others)
-            if (MemberNames.FindRetyped(copy.Class.CommandNames, other.CommandNames) is { } name)
-                throw new QuorateConfigurationException(
-                    $"Cannot open {copy.Store}: {name.TrimStart('$')} has another type in the open copy {other.Copy.Name}. Add a new field instead."
-                );
+        Others.ForEach(CheckCommandTypes);
     }
 
-    /// <summary>Refuses a command at which an open copy would stop.</summary>
+    /// <summary>Refuses a command at which an open copy would stop, or from which it would lose a value.</summary>
     public void CheckReadable(ReadOnlySpan<byte> command)
     {
-        if (_copyLackingName is not { Count: > 0 } lacking)
-            return;
-        foreach (string name in MemberNames.UsedIn(command))
-            if (lacking.TryGetValue(name, out string? other))
-                throw new QuorateUnavailableException(
-                    $"Cannot execute this command on {copy.Store} yet: the open copy {other} does not know \"{name.TrimStart('.', '$')}\". "
-                        + "Try again when all copies run this release."
-                );
+        if (
+            _copyLackingName is { Count: > 0 } lacking
+            && CommandCheck.FindUnknown(copy.Class.Commands, command, lacking.ContainsKey) is { } name
+        )
+            throw new QuorateUnavailableException(
+                $"Cannot execute this command on {copy.Store} yet: the open copy {lacking[name]} does not know \"{name.TrimStart('.', '$')}\". "
+                    + "Try again when all copies run this release."
+            );
     }
 
     public ValueTask DisposeAsync() => _registration?.DisposeAsync() ?? default;
+
+    /// <summary>Release 0.4.0 has refused only other scalar types, so any other change is refused only at the strict level.</summary>
+    private void CheckCommandTypes(CopyEntry other)
+    {
+        string? scalar = MemberNames.FindRetyped(copy.Class.CommandNames, other.CommandNames);
+        if ((scalar ?? MemberNames.FindRetyped(copy.Class.CommandTypes, other.CommandTypes ?? "")) is not { } name)
+            return;
+        string cause = $"{name} has another type in the open copy {other.Copy.Name}. Add a new field instead.";
+        if (scalar is not null || copy.Problems.IsStrict)
+            throw new QuorateConfigurationException($"Cannot open {copy.Store}: {cause}");
+        copy.Problems.WarnOrRefuse(new($"may lose values of its commands: {cause}", IsCertain: false));
+    }
+
+    private bool MayRaise(MachineState state)
+    {
+        if (copy.HasStarted || state is { LoadedAt: 0, Position: <= 1 })
+            return true;
+        if (!_hasWarnedOfStart)
+            copy.Problems.Warn(
+                $"runs commands under version {state.Version} instead of {copy.Class.Version}, because the host has not started. If a command "
+                    + "of the start needs the new version, as a migration does, call CheckpointAsync before it."
+            );
+        _hasWarnedOfStart = true;
+        return false;
+    }
 
     private int CommonVersion(int current, List<CopyEntry> others) =>
         others.Select(static other => other.Copy.Version).Where(version => version >= current).Append(copy.Class.Version).Min();

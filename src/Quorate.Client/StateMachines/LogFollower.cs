@@ -88,6 +88,7 @@ internal sealed class LogFollower(MachineCopy copy)
         copy.Problems.Set(Problem.Stopped, text, failure);
         text = $"The {_store} {text}";
         copy.Publish(null, () => failure is QuorateNotAllowedException ? new QuorateNotAllowedException(text, failure)
+            : failure is QuorateStrictException ? new QuorateStrictException(text)
             : MachineState.IsShortage(failure) ? new QuorateUnavailableException(text, failure)
             : new QuorateException(text, failure));
     }
@@ -120,7 +121,11 @@ internal sealed class LogFollower(MachineCopy copy)
             }
             state.Cursor = next.Position;
             if (next.Change?.Position > state.Position)
+            {
+                if (MachineRecord.IsCheckpoint(next.Change.Value) && await ReloadsAsync(state, token).ConfigureAwait(false))
+                    return;
                 await ApplyAsync(state, next.Change, trace, token).ConfigureAwait(false);
+            }
             token.ThrowIfCancellationRequested(); // the state may have been abandoned
             if (state == copy.State || !(next.Change?.Position >= Math.Max(last, state.Position)))
                 continue;
@@ -129,6 +134,18 @@ internal sealed class LogFollower(MachineCopy copy)
             await trace.EndAsync(token).ConfigureAwait(false);
             Publish(state);
         }
+    }
+
+    /// <summary>Every repair appends a checkpoint. A copy that was unreachable must not serve a state that has passed it.</summary>
+    private async Task<bool> ReloadsAsync(MachineState state, CancellationToken token)
+    {
+        if (state != copy.State)
+            return false;
+        var catalog = await _store.ReadCatalogAsync(token).ConfigureAwait(false);
+        if (!catalog.Voids(state))
+            return false;
+        Reload(state, catalog);
+        return true;
     }
 
     private void Publish(MachineState state)

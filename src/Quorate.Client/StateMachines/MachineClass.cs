@@ -30,6 +30,7 @@ internal sealed class MachineClass
         Commands = commands.AddChoices(new(typeof(IStateMachineCommand), null) { MaxDepth = MaxCommandDepth }, _handlers.Keys, "command");
         Hazards = ClassHazards.Find(type, [.. state.Objects, .. commands.Objects]);
         (StateNames, CommandNames) = (MemberNames.ReadableBy(State, withValues: false), MemberNames.ReadableBy(Commands, withValues: true));
+        CommandTypes = MemberNames.TypesOf(Commands);
         Initial = State.Encode(Activator.CreateInstance(type));
         if (!Initial.Span.SequenceEqual(State.Encode(Activator.CreateInstance(type)).Span))
             throw new NotSupportedException(
@@ -53,6 +54,8 @@ internal sealed class MachineClass
     public string StateNames { get; }
 
     public string CommandNames { get; }
+
+    public string CommandTypes { get; }
 
     /// <summary>Encodes a command, and decodes it again, because a command that cannot be read would stop all copies.</summary>
     /// <returns>The decoded command only if it is immutable, so that neither the caller's culture nor an earlier run can affect it.</returns>

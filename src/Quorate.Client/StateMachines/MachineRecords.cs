@@ -21,6 +21,8 @@ internal sealed record MachineRecord(Guid Id, int Version, DateTimeOffset? TestT
     [JsonIgnore]
     public List<ReadOnlyMemory<byte>> Commands { get; } = [];
 
+    public static bool IsCheckpoint(ReadOnlySpan<byte> bytes) => !bytes.Contains((byte)'\n');
+
     public static MachineRecord Parse(ReadOnlyMemory<byte> bytes)
     {
         var record = JsonSerializer.Deserialize(TakeLine(ref bytes).Span, MachineJson.Default.MachineRecord);
@@ -71,6 +73,9 @@ internal sealed record CommandId(long Position, int Index)
 /// <param name="Progress">Release 0.4.0 does not report it.</param>
 internal sealed record CopyEntry(StateMachineCopy Copy, string StateNames, string CommandNames, int Build, CopyProgress? Progress = null)
 {
+    /// <summary>Gets the types of the commands' fields. Release 0.4.0 does not report them.</summary>
+    public string? CommandTypes { get; init; }
+
     /// <summary>Gets whether the copy returns results, so that it may have applied any command in the log.</summary>
     [JsonIgnore]
     public bool Serves => Progress?.Serves ?? Copy.Problem is null;

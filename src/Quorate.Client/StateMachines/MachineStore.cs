@@ -156,8 +156,6 @@ internal sealed class MachineStore
     /// <returns><see langword="false"/> if there was no catalog.</returns>
     public async Task<bool> DeleteSnapshotsAsync(CancellationToken token)
     {
-        if (await ReadCopiesAsync(token).ConfigureAwait(false) is [{ Copy: var open }, ..])
-            throw new PrimitiveInUseException($"Cannot delete {this}: copy {open.Name} is open. Close all copies first.");
         bool exists = await _catalog.GetAsync(token).ConfigureAwait(false) is not null;
         await _pieces.DeleteAsync(token).ConfigureAwait(false);
         await _catalog.DeleteAsync(token).ConfigureAwait(false);

@@ -43,6 +43,17 @@ internal sealed class MachineUpkeep
 
     public Task CheckpointAsync(SnapshotReason reason, CancellationToken token) => InTurnAsync(() => StoreAsync(reason, token), token);
 
+    /// <summary>Stores a last snapshot. If an older copy must store it, compares it, because no later copy knows this one's results.</summary>
+    public async Task CloseAsync(CancellationToken token)
+    {
+        await CheckpointAsync(SnapshotReason.Closing, token).ConfigureAwait(false);
+        while (_copy is { HasWritten: true, Problems.AffectsState: false, State: { } state } && AwaitsOlderCopy(state))
+        {
+            await Task.Delay(50, token).ConfigureAwait(false);
+            await InTurnAsync(() => TryRoundAsync(mustRead: true, token), token).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Trims the log after a full cluster has refused a command. Returns false if no snapshot can be stored.</summary>
     public async Task<bool> TryFreeMemoryAsync()
     {
@@ -51,6 +62,11 @@ internal sealed class MachineUpkeep
         await round.WaitAsync(s_freeTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the round reports its own failure
         return round.IsCompletedSuccessfully && _failures == 0;
     }
+
+    private bool AwaitsOlderCopy(MachineState state) =>
+        _comparer.Position < state.Checkpoint.Info.Position
+        && state.Version < _copy.Class.Version
+        && _roster.Others.Exists(other => other.Serves && other.Copy.Version == state.Version);
 
     private async Task InTurnAsync(Func<Task> work, CancellationToken token)
     {

@@ -126,7 +126,7 @@ internal sealed class OpenMachine<TState> : QuorateStateMachine<TState>, IDispos
         limit.CancelAfter(s_closeTimeout);
         try
         {
-            await _upkeep.CheckpointAsync(SnapshotReason.Closing, limit.Token).WaitAsync(limit.Token).ConfigureAwait(false);
+            await _upkeep.CloseAsync(limit.Token).WaitAsync(limit.Token).ConfigureAwait(false);
         }
         catch (Exception failure)
         {

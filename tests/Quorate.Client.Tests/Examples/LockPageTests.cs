@@ -98,7 +98,8 @@ public class LockPageTests(MemberFixture member) : IClassFixture<MemberFixture>
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:quorate", member.Address)]);
         // printed
-        builder.Services.AddQuorateClient().AddLeaderService<Billing>("billing-service");
+        builder.Services.AddQuorateClient(o => o.Strict = QuorateStrictLevel.V0_5);
+        builder.Services.AddLeaderService<Billing>("billing-service");
         // /printed
         using var host = builder.Build();
         await host.StartAsync();

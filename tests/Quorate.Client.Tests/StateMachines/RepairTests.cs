@@ -56,6 +56,22 @@ public class RepairTests : MachineTest
         await AssertRefusedAsync(2, 0, "already includes it");
     }
 
+    [Fact]
+    public async Task A_copy_that_was_overlooked_answers_no_later_call_with_the_failed_command()
+    {
+        var (bank, store) = (await OpenAsync<Bank>(), new MachineStore(Client, "bank"));
+        await bank.ExecuteAsync(new Deposit("ada", 1));
+        await bank.CheckpointAsync();
+        await UntilComparedAsync();
+        await bank.ExecuteAsync(new Deposit("ada", 10));
+        long at = await Log.GetLastPositionAsync();
+        await store.Copies.RemoveAsync(bank.CopyName); // as the end of its session does
+
+        await Client.FailStateMachineCommandAsync("bank", at, 0);
+
+        Assert.Equal(1, await bank.QueryAsync(state => state.Balances["ada"]));
+    }
+
     [Fact, Trait("Tier", "Full")]
     public async Task A_copy_abandons_a_failed_command_that_does_not_return()
     {

@@ -18,6 +18,41 @@ public class RollbackTests : MachineTest
             await host.StopAsync();
         }
         Assert.Equal(sendsCommand ? 30 : 20, await DepositAsync(await OpenAsync<Bank>()));
+        if (sendsCommand)
+            await Wait.UntilAsync(() => Logged.Contains("under version 1 instead of 2, because the host has not started"));
+    }
+
+    [Fact]
+    public async Task A_migration_of_the_start_gets_the_new_version_after_a_checkpoint()
+    {
+        await DepositAndCloseAsync();
+        using var host = Build(static async next =>
+        {
+            await next.CheckpointAsync();
+            Assert.Equal(19, await DepositAsync(next));
+        });
+        await host.StartAsync();
+    }
+
+    [Fact]
+    public async Task A_newer_copy_compares_its_last_commands_before_it_closes()
+    {
+        await OpenAsync<Bank>();
+        await using (var careless = await OpenAsync<Careless>())
+            await DepositAsync(careless);
+        Assert.Contains("differs from copy", (await InfoAsync()).Problem);
+    }
+
+    [Fact]
+    public async Task A_retyped_command_is_reported_and_refused_at_the_strict_level()
+    {
+        await OpenAsync<Holder<int>>();
+        await OpenAsync<NextHolder<int?>>();
+        await Wait.UntilAsync(() => Logged.Contains("Put.value has another type"));
+
+        await using var strict = QuorateInMemory.Start(static o => o.Strict = QuorateStrictLevel.V0_5);
+        await strict.OpenStateMachineAsync<Holder<int>>("bank");
+        await Assert.ThrowsAsync<QuorateConfigurationException>(() => strict.OpenStateMachineAsync<NextHolder<int?>>("bank"));
     }
 
     [Fact]
@@ -86,6 +121,25 @@ public class RollbackTests : MachineTest
         public Task StartAsync(CancellationToken cancellationToken) => start();
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    private sealed record Put<T>(T Value) : IStateMachineCommand;
+
+    private class Holder<T>
+    {
+        public T? Value { get; private set; }
+
+        public void Apply(Put<T> put) => Value = put.Value;
+    }
+
+    [StateMachineVersion(2)]
+    private sealed class NextHolder<T> : Holder<T>;
+
+    /// <summary>Changes a rule without checking the version.</summary>
+    [StateMachineVersion(2)]
+    private sealed class Careless : Bank
+    {
+        public override long Apply(Deposit deposit, StateMachineContext context) => base.Apply(deposit with { Amount = 1 }, context);
     }
 
     private class Unversioned : Bank

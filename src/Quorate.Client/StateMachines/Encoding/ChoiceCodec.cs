@@ -12,8 +12,8 @@ internal sealed class ChoiceCodec : Codec
     public ChoiceCodec(Type type, Codec? usual)
         : base(type) => (_usual, HasIdentity) = (usual, false);
 
-    public override IEnumerable<(string, Codec?)> Members =>
-        [.. _byTag.Select(static one => (one.Key, one.Value)), .. _usual?.Members ?? []];
+    public override IEnumerable<CodecMember> Members =>
+        [.. _byTag.Select(static one => new CodecMember(one.Key, one.Value)), .. _usual?.Members ?? []];
 
     public void Add(Codec choice)
     {

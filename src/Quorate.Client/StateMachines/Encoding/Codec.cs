@@ -30,7 +30,7 @@ internal abstract class Codec(Type type)
     public bool HasIdentity { get; protected init; } = !type.IsValueType;
 
     /// <summary>Gets the fields and type tags that a value can have, and its named values, which have no codec.</summary>
-    public virtual IEnumerable<(string Name, Codec? Codec)> Members => [];
+    public virtual IEnumerable<CodecMember> Members => [];
 
     public static Utf8JsonReader Read(ReadOnlySpan<byte> bytes) => new(bytes, new JsonReaderOptions { MaxDepth = int.MaxValue });
 
@@ -118,6 +118,12 @@ internal abstract class Codec(Type type)
             throw new JsonException($"The stored value is not a {Type}.");
     }
 }
+
+/// <summary>A field, a type tag or a named value.</summary>
+/// <param name="Name">The stored name.</param>
+/// <param name="Codec">The codec of its value, or null for a named value.</param>
+/// <param name="Declared">The declared type of a field.</param>
+internal readonly record struct CodecMember(string Name, Codec? Codec = null, Type? Declared = null);
 
 /// <summary>The progress in a value whose parts are being written or read. Its codec decides what the numbers and the state mean.</summary>
 internal record struct Frame(Codec Codec, object? Value, object? State = null, long Offset = 0)

@@ -12,7 +12,7 @@ internal class CollectionCodec<T>(Type type, Codec items, bool acceptsViews) : C
 {
     private readonly Comparers? _comparers = type.GetProperty("Comparer") is { } property ? new(property) : null;
 
-    public override IEnumerable<(string, Codec?)> Members => items.Members;
+    public override IEnumerable<CodecMember> Members => items.Members;
 
     public override void Write(GraphWriter graph, object value)
     {

@@ -1,11 +1,26 @@
-using System.Text.Json;
-
 namespace Quorate.Client.StateMachines;
 
 /// <summary>Names each field, type and enum value as <c>parent.name</c>, so that copies can tell what the others can read.</summary>
 internal static class MemberNames
 {
-    public static string ReadableBy(Codec root, bool withValues)
+    /// <summary>Lists the names in the form that copies of release 0.4 compare. With values, a scalar field's type follows a colon.</summary>
+    public static string ReadableBy(Codec root, bool withValues) => List(root, member => !withValues ? (member.Codec is null ? [] : [""])
+            : member.Codec is { Type: { IsEnum: false } type } && ScalarCodecs.Find(type) is not null ? ["", $":{type.Name}"]
+            : [""]);
+
+    /// <summary>Lists the type of every field after a colon. Two types have the same name only if each holds all values of the other.</summary>
+    public static string TypesOf(Codec root) => List(root, static member => member.Declared is { } type ? [$":{NameOf(type)}"] : []);
+
+    /// <summary>Returns a field that the two lists have with different types.</summary>
+    public static string? FindRetyped(string first, string second)
+    {
+        return Only(first, second).Intersect(Only(second, first)).FirstOrDefault()?.TrimStart('$');
+
+        static IEnumerable<string> Only(string names, string others) =>
+            names.Split(' ').Except(others.Split(' ')).Select(static name => name.Split(':')[0]);
+    }
+
+    private static string List(Codec root, Func<CodecMember, string[]> suffixesOf)
     {
         var (names, visited) = (new SortedSet<string>(StringComparer.Ordinal), new HashSet<(string, Codec)>());
         Visit("", root);
@@ -13,45 +28,33 @@ internal static class MemberNames
 
         void Visit(string parent, Codec codec)
         {
-            foreach (var (name, inner) in codec.Members.Where(member => withValues || member.Codec is not null))
+            foreach (var member in codec.Members)
             {
-                names.Add($"{parent}.{name}");
-                if (withValues && inner is { Type.IsEnum: false } && ScalarCodecs.Find(inner.Type) is not null)
-                    names.Add($"{parent}.{name}:{inner.Type.Name}");
-                if (inner is not null && visited.Add((name, inner)))
-                    Visit(name, inner);
+                names.UnionWith(suffixesOf(member).Select(suffix => $"{parent}.{member.Name}{suffix}"));
+                if (member.Codec is { } inner && visited.Add((member.Name, inner)))
+                    Visit(member.Name, inner);
             }
         }
     }
 
-    /// <summary>Returns a field that the two lists have with different scalar types, which follow a colon.</summary>
-    public static string? FindRetyped(string first, string second)
-    {
-        return Only(first, second).Intersect(Only(second, first)).FirstOrDefault();
-
-        static IEnumerable<string> Only(string names, string others) =>
-            names.Split(' ').Except(others.Split(' ')).Select(static name => name.Split(':')[0]);
-    }
-
-    /// <summary>Returns the names that a reader of the value must know, and its other strings in the same form.</summary>
-    public static List<string> UsedIn(ReadOnlySpan<byte> value)
-    {
-        var (used, parents, name) = (new List<string>(), new Stack<string>(), "");
-        for (var json = Codec.Read(value); json.Read(); )
+    /// <summary>The application's own types have no name here, because their fields are listed.</summary>
+    private static string NameOf(Type type) =>
+        type switch
         {
-            if (json.TokenType == JsonTokenType.PropertyName)
-            {
-                name = json.GetString()!;
-                if (json.Read() && !Codec.IsEmpty(json))
-                    used.Add($"{parents.Peek()}.{name}");
-            }
-            if (json.TokenType == JsonTokenType.StartObject)
-                parents.Push(name);
-            else if (json.TokenType == JsonTokenType.EndObject)
-                name = parents.Pop();
-            else if (json.TokenType == JsonTokenType.String)
-                used.AddRange(json.GetString()!.Split(", ").Select(flag => $"{name}.{flag}"));
-        }
-        return used;
-    }
+            _ when Nullable.GetUnderlyingType(type) is { } value => NameOf(value) + "?",
+            { IsEnum: true } => "enum",
+            _ when ScalarCodecs.Find(type) is not null => type.Name,
+            { IsArray: true } => $"{(type.IsSZArray ? "list" : $"array{type.GetArrayRank()}")}<{NameOf(type.GetElementType()!)}>",
+            _ when Codecs.IsOpaque(type) => $"{KindOf(type)}<{string.Join(',', type.GenericTypeArguments.Select(NameOf))}>",
+            _ => "object",
+        };
+
+    private static string KindOf(Type collection) =>
+        collection.Name.Split('`')[0] switch
+        {
+            "HashSet" or "ISet" or "IReadOnlySet" => "set",
+            "Dictionary" or "IDictionary" or "IReadOnlyDictionary" or "OrderedDictionary" => "dictionary",
+            ("SortedSet" or "SortedDictionary" or "SortedList" or "Stack" or "PriorityQueue") and var ordered => ordered,
+            _ => "list",
+        };
 }

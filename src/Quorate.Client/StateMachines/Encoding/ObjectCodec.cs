@@ -23,10 +23,10 @@ internal sealed class ObjectCodec(Type type) : Codec(type)
 
     public IEnumerable<FieldInfo> Fields => _fields.Select(static one => one.Info);
 
-    public override IEnumerable<(string, Codec?)> Members =>
+    public override IEnumerable<CodecMember> Members =>
         [
-            .. _fields.Select(static one => (Encoding.UTF8.GetString(one.Name), one.Codec)),
-            .. _constants.Values.Select(static name => (name, (Codec?)null)),
+            .. _fields.Select(static one => new CodecMember(Encoding.UTF8.GetString(one.Name), one.Codec, one.Info.FieldType)),
+            .. _constants.Values.Select(static name => new CodecMember(name)),
         ];
 
     public static IEnumerable<Type> WithBaseTypes(Type type)

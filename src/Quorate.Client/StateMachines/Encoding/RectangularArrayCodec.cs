@@ -8,7 +8,7 @@ namespace Quorate.Client.StateMachines;
 [RequiresDynamicCode(UsesReflection)]
 internal sealed class RectangularArrayCodec(Type type, Codec items) : Codec(type)
 {
-    public override IEnumerable<(string, Codec?)> Members => items.Members;
+    public override IEnumerable<CodecMember> Members => items.Members;
 
     public override void Write(GraphWriter graph, object value)
     {

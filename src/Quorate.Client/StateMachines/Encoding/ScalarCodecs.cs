@@ -36,8 +36,8 @@ internal static class ScalarCodecs
         new Text(typeof(JsonElement), static text => ParseJson(text)),
         new Text(typeof(string), static text => text),
         new Text(typeof(char), static text => char.Parse(text)),
-        new Text(typeof(double), static text => double.Parse(text, InvariantCulture)),
-        new Text(typeof(float), static text => float.Parse(text, InvariantCulture)),
+        new Text(typeof(double), static text => double.Parse(text, NumberStyles.Float, InvariantCulture)),
+        new Text(typeof(float), static text => float.Parse(text, NumberStyles.Float, InvariantCulture)),
         new Text(typeof(BigInteger), static text => BigInteger.Parse(text, InvariantCulture)),
         new Text(typeof(DateTime), static text => ParseTime(text)),
         new Bytes(),
@@ -82,8 +82,8 @@ internal static class ScalarCodecs
     /// <summary>A string with half of a surrogate pair is written as bytes, because JSON would replace that character.</summary>
     private sealed class Text(Type type, Func<string, object> parse) : Scalar(type)
     {
-        public override IEnumerable<(string, Codec?)> Members =>
-            Type.IsEnum ? Enum.GetNames(Type).Select(static name => (name, (Codec?)null)) : [];
+        public override IEnumerable<CodecMember> Members =>
+            Type.IsEnum ? Enum.GetNames(Type).Select(static name => new CodecMember(name)) : [];
 
         public override void Write(GraphWriter graph, object value)
         {
