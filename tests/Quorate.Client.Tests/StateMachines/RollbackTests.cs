@@ -38,9 +38,9 @@ public class RollbackTests : MachineTest
     public async Task A_newer_copy_compares_its_last_commands_before_it_closes()
     {
         await OpenAsync<Bank>();
-        await using (var careless = await OpenAsync<Careless>())
+        await using (var careless = await OpenAsync<Unchecked>())
             await DepositAsync(careless);
-        Assert.Contains("differs from copy", (await InfoAsync()).Problem);
+        Assert.Contains("differs from copy", (await InfoAsync()).Mismatch);
     }
 
     [Fact]
@@ -137,7 +137,7 @@ public class RollbackTests : MachineTest
 
     /// <summary>Changes a rule without checking the version.</summary>
     [StateMachineVersion(2)]
-    private sealed class Careless : Bank
+    private sealed class Unchecked : Bank
     {
         public override long Apply(Deposit deposit, StateMachineContext context) => base.Apply(deposit with { Amount = 1 }, context);
     }
