@@ -46,6 +46,7 @@ public sealed class JobCompatibilityTests
                 "dotnet",
                 Path.Join(ApplicationRollbackTests.CurrentFolder, "Quorate.Shop.dll"),
                 folder,
+                "Checkout",
                 $"ConnectionStrings:quorate={cluster.Servers}",
                 "OnlyReceipts=true",
             ],
