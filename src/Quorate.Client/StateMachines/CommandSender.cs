@@ -26,6 +26,8 @@ internal sealed class CommandSender(MachineCopy copy, CopyRoster roster, Machine
         new() { SingleReader = true, AllowSynchronousContinuations = true }
     );
 
+    private readonly Func<Task> _readAgain = upkeep.ReadAgainAsync;
+
     public void Enqueue(PendingCommand command) =>
         ObjectDisposedException.ThrowIf(!_queue.Writer.TryWrite(command), typeof(QuorateStateMachine<>));
 
@@ -40,9 +42,11 @@ internal sealed class CommandSender(MachineCopy copy, CopyRoster roster, Machine
             {
                 var state = copy.State ?? await copy.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
                 copy.ThrowIfStopped();
+                var (version, check) = await roster.PrepareRecordAsync(state, _readAgain).ConfigureAwait(false);
                 Take(commands, RecordBytes);
+                commands.RemoveAll(command => Refuses(check, command));
                 if (commands.Count > 0)
-                    await CompleteAsync(id, commands, state, await AppendAsync(id, commands, state).ConfigureAwait(false))
+                    await CompleteAsync(id, commands, state, await AppendAsync(id, commands, version).ConfigureAwait(false))
                         .ConfigureAwait(false);
                 if ((commands.Count > 1 || _queue.Reader.TryPeek(out _)) && SynchronizationContext.Current is null)
                     await Task.Yield(); // lets the callers that continue now join the next record
@@ -64,9 +68,17 @@ internal sealed class CommandSender(MachineCopy copy, CopyRoster roster, Machine
                 into.Add(next);
     }
 
-    private async Task<long> AppendAsync(Guid id, List<PendingCommand> commands, MachineState state)
+    private bool Refuses(CommandCheck check, PendingCommand command) =>
+        check.FindUnknown(command.Bytes.Span) is var (name, other)
+        && command.TrySetException(
+            new QuorateUnavailableException(
+                $"Cannot execute this command on {copy.Store} yet: the open copy {other} does not know "
+                    + $"\"{name.TrimStart('.', '$').Replace('/', '.')}\". Try again when all copies run this release."
+            )
+        );
+
+    private async Task<long> AppendAsync(Guid id, List<PendingCommand> commands, int version)
     {
-        int version = await roster.ChooseVersionAsync(state).ConfigureAwait(false);
         var record = new MachineRecord(id, version, copy.Store.Client.TestTime, copy.Class.Build) { IsTest = copy.Store.Client.IsInMemory };
         record.Commands.AddRange(commands.Select(static command => command.Bytes));
         copy.Sent[id] = commands;
@@ -87,7 +99,7 @@ internal sealed class CommandSender(MachineCopy copy, CopyRoster roster, Machine
     /// <summary>Returns the outcomes once local queries see the commands.</summary>
     private async Task CompleteAsync(Guid id, List<PendingCommand> commands, MachineState state, long position)
     {
-        (copy.HasWritten, copy.HasSeenCommand, copy.NeedsSpace) = (true, true, false);
+        (copy.HasWritten, copy.IsInUse, copy.NeedsSpace) = (true, true, false);
         try
         {
             if (!await copy.ReachesAsync(state, position, CancellationToken.None).ConfigureAwait(false) || commands[^1].Outcome is null)

@@ -12,7 +12,7 @@ internal sealed class CopyRoster(MachineCopy copy) : IAsyncDisposable
     private long _keepsAbsentUntil;
     private bool _wasDenied;
     private bool _hasWarnedOfStart;
-    private volatile Dictionary<string, string> _copyLackingName = [];
+    private volatile CommandCheck _check = new(copy.Class, []);
 
     public List<CopyEntry> Others { get; private set; } = [];
 
@@ -25,13 +25,21 @@ internal sealed class CopyRoster(MachineCopy copy) : IAsyncDisposable
     /// <summary>Returns the highest version that all copies have, apart from those that have stopped at the current one.</summary>
     public int CommonVersion(int current) => CommonVersion(current, Others);
 
-    /// <summary>Returns the version of a record with commands. A machine that no class has used has no release to roll back to.</summary>
-    public async ValueTask<int> ChooseVersionAsync(MachineState state)
+    /// <summary>Returns the version of the next record, and the check for its commands.</summary>
+    /// <param name="state">The state that the record follows.</param>
+    /// <param name="refresh">Runs <see cref="RefreshAsync"/>. During a deployment, the list must show a copy that has just opened or closed.</param>
+    public async ValueTask<(int Version, CommandCheck Check)> PrepareRecordAsync(MachineState state, Func<Task> refresh)
     {
         int current = state.Version;
-        return current < copy.Class.Version && CommonVersion(current) > current && MayRaise(state)
-            ? CommonVersion(current, [.. Others, .. await copy.Store.ReadCopiesAsync(CancellationToken.None).ConfigureAwait(false)])
-            : current;
+        if (current >= copy.Class.Version)
+            return (current, _check);
+        var open = await copy.Store.ReadCopiesAsync(CancellationToken.None).ConfigureAwait(false);
+        bool isKnown = OlderIn(open).SetEquals(OlderIn(Others));
+        if (!isKnown)
+            await refresh().ConfigureAwait(false);
+        open.AddRange(Others);
+        int common = CommonVersion(current, open);
+        return (common > current && MayRaise(state) ? common : current, isKnown ? _check : CheckFor(open));
     }
 
     public async Task RefreshAsync(CancellationToken token)
@@ -40,11 +48,8 @@ internal sealed class CopyRoster(MachineCopy copy) : IAsyncDisposable
         var older = Others.FindAll(other => other.Copy.Version < copy.Class.Version);
         if (older is not [] && await MayOthersReconnectAsync(token).ConfigureAwait(false))
             others = [.. others.UnionBy(older, static other => other.Copy.Name)];
-        var lacking = new Dictionary<string, string>();
-        foreach (var other in others.Where(other => other.Copy.Version >= (copy.State?.Version ?? 0)))
-        foreach (string name in copy.Class.CommandNames.Split(' ').Except(other.CommandNames.Split(' ')))
-            lacking[name] = other.Copy.Name;
-        (Others, _copyLackingName) = (others, lacking);
+        _check = CheckFor(others);
+        Others = others;
     }
 
     public async Task RegisterAsync(long compared, CancellationToken token)
@@ -87,19 +92,6 @@ internal sealed class CopyRoster(MachineCopy copy) : IAsyncDisposable
         Others.ForEach(CheckCommandTypes);
     }
 
-    /// <summary>Refuses a command at which an open copy would stop, or from which it would lose a value.</summary>
-    public void CheckReadable(ReadOnlySpan<byte> command)
-    {
-        if (
-            _copyLackingName is { Count: > 0 } lacking
-            && CommandCheck.FindUnknown(copy.Class.Commands, command, lacking.ContainsKey) is { } name
-        )
-            throw new QuorateUnavailableException(
-                $"Cannot execute this command on {copy.Store} yet: the open copy {lacking[name]} does not know \"{name.TrimStart('.', '$')}\". "
-                    + "Try again when all copies run this release."
-            );
-    }
-
     public ValueTask DisposeAsync() => _registration?.DisposeAsync() ?? default;
 
     /// <summary>Release 0.4.0 has refused only other scalar types, so any other change is refused only at the strict level.</summary>
@@ -114,6 +106,13 @@ internal sealed class CopyRoster(MachineCopy copy) : IAsyncDisposable
         copy.Problems.WarnOrRefuse(new($"may lose values of its commands: {cause}", IsCertain: false));
     }
 
+    private CommandCheck CheckFor(List<CopyEntry> copies) =>
+        new(copy.Class, copies.Where(other => other.Copy.Version >= (copy.State?.Version ?? 0)));
+
+    private HashSet<string> OlderIn(List<CopyEntry> copies) =>
+        [.. copies.Where(other => other.Copy.Version < copy.Class.Version).Select(static other => other.Copy.Name)];
+
+    /// <summary>A machine that no class has used has no release to roll back to.</summary>
     private bool MayRaise(MachineState state)
     {
         if (copy.HasStarted || state is { LoadedAt: 0, Position: <= 1 })

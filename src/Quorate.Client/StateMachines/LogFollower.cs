@@ -161,7 +161,7 @@ internal sealed class LogFollower(MachineCopy copy)
         CheckVersion(record.Version);
         if (state != copy.State)
             return RepeatAsync(state, message, record, trace, token);
-        copy.HasSeenCommand |= record.Commands is not [];
+        copy.IsInUse = true;
         state.Apply(message, record, copy.Sent.GetValueOrDefault(record.Id), ..);
         copy.Changed.Raise();
         if (record.Commands is [] || state.TailBytes >= state.TailLimit)

@@ -44,8 +44,8 @@ internal sealed class MachineCopy(MachineStore store, MachineClass type, Cancell
     /// <summary>Gets or sets whether an append has succeeded, which proves that the user may write.</summary>
     public bool HasWritten { get; set; }
 
-    /// <summary>Gets or sets whether any copy has sent a command since this one was loaded.</summary>
-    public bool HasSeenCommand { get; set; }
+    /// <summary>Gets or sets whether any copy has appended a record since this one was loaded.</summary>
+    public bool IsInUse { get; set; }
 
     /// <summary>Gets or sets the command at which loading has repeatedly failed.</summary>
     public CommandId? StoppedAt { get; set; }

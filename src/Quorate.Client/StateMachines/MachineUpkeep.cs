@@ -3,7 +3,7 @@ namespace Quorate.Client.StateMachines;
 /// <summary>Runs a copy's comparisons, registration and snapshots, one round at a time.</summary>
 internal sealed class MachineUpkeep
 {
-    private static readonly TimeSpan s_freeTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_roundTimeout = TimeSpan.FromSeconds(10);
     private readonly MachineCopy _copy;
     private readonly CopyRoster _roster;
     private readonly LogFollower _follower;
@@ -47,7 +47,7 @@ internal sealed class MachineUpkeep
     public async Task CloseAsync(CancellationToken token)
     {
         await CheckpointAsync(SnapshotReason.Closing, token).ConfigureAwait(false);
-        while (_copy is { HasWritten: true, Problems.AffectsState: false, State: { } state } && AwaitsOlderCopy(state))
+        while (_copy is { IsInUse: true, Problems.AffectsState: false, State: { } state } && AwaitsOlderCopy(state))
         {
             await Task.Delay(50, token).ConfigureAwait(false);
             await InTurnAsync(() => TryRoundAsync(mustRead: true, token), token).ConfigureAwait(false);
@@ -58,9 +58,16 @@ internal sealed class MachineUpkeep
     public async Task<bool> TryFreeMemoryAsync()
     {
         _copy.NeedsSpace = true;
-        var round = InTurnAsync(() => TryRoundAsync(mustRead: false, _closing), _closing);
-        await round.WaitAsync(s_freeTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the round reports its own failure
-        return round.IsCompletedSuccessfully && _failures == 0;
+        return await TryRoundNowAsync(mustRead: false).ConfigureAwait(false) && _failures == 0;
+    }
+
+    public Task ReadAgainAsync() => TryRoundNowAsync(mustRead: true);
+
+    private async Task<bool> TryRoundNowAsync(bool mustRead)
+    {
+        var round = InTurnAsync(() => TryRoundAsync(mustRead, _closing), _closing);
+        await round.WaitAsync(s_roundTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the round reports its own failure
+        return round.IsCompletedSuccessfully;
     }
 
     private bool AwaitsOlderCopy(MachineState state) =>

@@ -176,7 +176,6 @@ internal sealed class OpenMachine<TState> : QuorateStateMachine<TState>, IDispos
             await OpenAsync(token).ConfigureAwait(false);
         for (; ; pending = new(bytes, decoded, token))
         {
-            _roster.CheckReadable(pending.Bytes.Span);
             _sender.Enqueue(pending);
             try
             {

@@ -69,7 +69,7 @@ internal sealed class SnapshotWriter(MachineCopy copy, CopyRoster roster, Snapsh
         catalog.CopyToKeep == copy.Name || (catalog.Failed is not [] && state.Version == copy.Class.Version);
 
     /// <summary>A copy that has only loaded stores nothing, because the previous release may be unable to read its fields.</summary>
-    private bool IsInUse(MachineState state) => copy.HasSeenCommand || state.Position <= 1;
+    private bool IsInUse(MachineState state) => copy.IsInUse || state.Position <= 1;
 
     private static bool IsCheckpointDue(MachineState state) =>
         state.Version == 0

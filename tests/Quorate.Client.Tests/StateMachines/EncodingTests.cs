@@ -129,6 +129,21 @@ public class EncodingTests
             Assert.Throws<JsonException>(() => CodecOf(typeof(Account)).Decode("""{"aliases":[],"credit":0,"name":"ada"}"""u8)).Message
         );
 
+    [Theory, InlineData("0", true), InlineData("false", true), InlineData("\"0\"", true), InlineData("null", false)]
+    public void A_renamed_field_that_would_become_null_is_reported(string stored, bool isReported)
+    {
+        List<Hazard> hazards = [];
+        CodecOf(typeof(Optional)).Decode(System.Text.Encoding.UTF8.GetBytes($"{{\"old\":{stored}}}"), hazards.Add);
+        Assert.Equal(isReported, hazards.Exists(static one => one.Text.Contains("[JsonPropertyName(\"old\")]")));
+    }
+
+    [Fact]
+    public void Stored_bytes_or_items_are_not_read_as_a_string() =>
+        Assert.All(
+            [CodecOf(typeof(byte[])).Encode("text"u8.ToArray()), CodecOf(typeof(string[])).Encode((string[])["anna"])],
+            static stored => Assert.Throws<JsonException>(() => CodecOf(typeof(string)).Decode(stored.Span))
+        );
+
     [Theory, InlineData("null"), InlineData("{\"$a\":\n[1]}")]
     public void A_json_element_keeps_its_value(string json) =>
         Assert.Equal(json, Copy(JsonSerializer.Deserialize<JsonElement>(json)).GetRawText());
@@ -154,6 +169,8 @@ public class EncodingTests
         Assert.Equal(codec.Encode(value).ToArray(), codec.Encode(copy).ToArray());
         return copy;
     }
+
+    private sealed record Optional(int? Limit, bool? Consent, string? Pin);
 
     private abstract record Shape;
 

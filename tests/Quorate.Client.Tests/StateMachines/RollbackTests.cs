@@ -44,6 +44,17 @@ public class RollbackTests : MachineTest
     }
 
     [Fact]
+    public async Task A_command_sees_an_older_copy_that_has_just_opened_or_closed()
+    {
+        var next = await OpenAsync<NextHolder<Extended>>();
+        var command = new Put<Extended>(new(1, IsExpress: false));
+        await using (await OpenAsync<Holder<Basic>>())
+            await Assert.ThrowsAsync<QuorateUnavailableException>(() => next.ExecuteAsync(command));
+        await next.ExecuteAsync(command);
+        Assert.Equal(2, MachineRecord.Parse((await Log.GetAsync(await Log.GetLastPositionAsync()))!.Value).Version);
+    }
+
+    [Fact]
     public async Task A_retyped_command_is_reported_and_refused_at_the_strict_level()
     {
         await OpenAsync<Holder<int>>();
@@ -124,6 +135,10 @@ public class RollbackTests : MachineTest
     }
 
     private sealed record Put<T>(T Value) : IStateMachineCommand;
+
+    private sealed record Basic(int Id);
+
+    private sealed record Extended(int Id, bool IsExpress = true);
 
     private class Holder<T>
     {

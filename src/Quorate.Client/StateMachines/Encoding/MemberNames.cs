@@ -4,12 +4,29 @@ namespace Quorate.Client.StateMachines;
 internal static class MemberNames
 {
     /// <summary>Lists the names in the form that copies of release 0.4 compare. With values, a scalar field's type follows a colon.</summary>
-    public static string ReadableBy(Codec root, bool withValues) => List(root, member => !withValues ? (member.Codec is null ? [] : [""])
-            : member.Codec is { Type: { IsEnum: false } type } && ScalarCodecs.Find(type) is not null ? ["", $":{type.Name}"]
-            : [""]);
+    public static string ReadableBy(Codec root, bool withValues) => List(root, (name, member) => !withValues
+                ? (member.Codec is null ? [] : [name])
+            : member.Codec is { Type: { IsEnum: false } type } && ScalarCodecs.Find(type) is not null ? [name, $"{name}:{type.Name}"]
+            : [name]);
 
-    /// <summary>Lists the type of every field after a colon. Two types have the same name only if each holds all values of the other.</summary>
-    public static string TypesOf(Codec root) => List(root, static member => member.Declared is { } type ? [$":{NameOf(type)}"] : []);
+    /// <summary>
+    /// Lists each member under its owner, and the type of every field after a colon. Two types have the same name only if each holds all
+    /// values of the other.
+    /// </summary>
+    public static string TypesOf(Codec root) =>
+        List(root, static (name, member) => member.Declared is { } type ? [ByOwner(member), $"{name}:{NameOf(type)}"] : [ByOwner(member)]);
+
+    /// <summary>Names a member as <c>Type/name</c>, which tells apart the types of fields that have the same name.</summary>
+    public static string ByOwner(CodecMember member) => $"{member.Owner.Name}/{member.Name}";
+
+    /// <summary>Returns the members in one <see cref="TypesOf"/> list that the other lacks, although it has their owner.</summary>
+    public static IEnumerable<string> FindMissing(string own, string other)
+    {
+        var owners = other.Split(' ').Where(static name => name.Contains('/')).Select(OwnerOf).ToHashSet();
+        return own.Split(' ').Except(other.Split(' ')).Where(name => owners.Contains(OwnerOf(name)));
+
+        static string OwnerOf(string name) => name.Split('/')[0];
+    }
 
     /// <summary>Returns a field that the two lists have with different types.</summary>
     public static string? FindRetyped(string first, string second)
@@ -20,7 +37,7 @@ internal static class MemberNames
             names.Split(' ').Except(others.Split(' ')).Select(static name => name.Split(':')[0]);
     }
 
-    private static string List(Codec root, Func<CodecMember, string[]> suffixesOf)
+    private static string List(Codec root, Func<string, CodecMember, string[]> entriesOf)
     {
         var (names, visited) = (new SortedSet<string>(StringComparer.Ordinal), new HashSet<(string, Codec)>());
         Visit("", root);
@@ -30,7 +47,7 @@ internal static class MemberNames
         {
             foreach (var member in codec.Members)
             {
-                names.UnionWith(suffixesOf(member).Select(suffix => $"{parent}.{member.Name}{suffix}"));
+                names.UnionWith(entriesOf($"{parent}.{member.Name}", member));
                 if (member.Codec is { } inner && visited.Add((member.Name, inner)))
                     Visit(member.Name, inner);
             }
@@ -46,7 +63,7 @@ internal static class MemberNames
             _ when ScalarCodecs.Find(type) is not null => type.Name,
             { IsArray: true } => $"{(type.IsSZArray ? "list" : $"array{type.GetArrayRank()}")}<{NameOf(type.GetElementType()!)}>",
             _ when Codecs.IsOpaque(type) => $"{KindOf(type)}<{string.Join(',', type.GenericTypeArguments.Select(NameOf))}>",
-            _ => "object",
+            _ => type.IsValueType ? "struct" : "object",
         };
 
     private static string KindOf(Type collection) =>

@@ -25,8 +25,8 @@ internal sealed class ObjectCodec(Type type) : Codec(type)
 
     public override IEnumerable<CodecMember> Members =>
         [
-            .. _fields.Select(static one => new CodecMember(Encoding.UTF8.GetString(one.Name), one.Codec, one.Info.FieldType)),
-            .. _constants.Values.Select(static name => new CodecMember(name)),
+            .. _fields.Select(one => new CodecMember(Type, Encoding.UTF8.GetString(one.Name), one.Codec, one.Info.FieldType)),
+            .. _constants.Values.Select(name => new CodecMember(Type, name)),
         ];
 
     public static IEnumerable<Type> WithBaseTypes(Type type)
@@ -135,7 +135,13 @@ internal sealed class ObjectCodec(Type type) : Codec(type)
     {
         string name = difference.Dropped = json.GetString()!;
         if (json.Read() && IsEmpty(json))
+        {
+            if (json.TokenType != JsonTokenType.Null)
+                difference.DroppedValues.Add(
+                    (name, json.TokenType == JsonTokenType.String ? "\"0\""u8.ToArray() : json.ValueSpan.ToArray())
+                );
             return;
+        }
         if (json.TokenType != JsonTokenType.StartArray || !TrySkipEmptyCollection(ref json))
             throw NoField(name, "To remove a field, first set it to null, 0, false or an empty collection with a command.");
         difference.DroppedCollection = name;
@@ -167,10 +173,27 @@ internal sealed class ObjectCodec(Type type) : Codec(type)
                 { } dropped
             )
                 throw NoField(dropped, $"If \"{NameOf(field.Info)}\" is a new field, remove \"{dropped}\" in a later version.");
+            if (start is null && difference.DroppedValues.Find(one => CanHold(field, one.Json)) is { Name: { } renamed })
+                graph.Report(
+                    $"drops the stored field \"{renamed}\", and leaves {field.Place} null. If you have renamed it, mark it with "
+                        + $"[JsonPropertyName(\"{renamed}\")]. Otherwise, remove it in a later version."
+                );
             field.Info.SetValue(value, start);
         }
         if (graph.IsFirstWithNewFields(this))
             ReportDetachedFields(graph, added, stored, () => _constructor?.Invoke(null) ?? Construct(value, stored));
+    }
+
+    private static bool CanHold(Field field, byte[] json)
+    {
+        try
+        {
+            return field.Codec.Decode(json) is not null;
+        }
+        catch (JsonException)
+        {
+            return false; // the field has another type
+        }
     }
 
     private static bool IsEmptyValue(Field field, object? value) =>
@@ -247,6 +270,9 @@ internal sealed class ObjectCodec(Type type) : Codec(type)
         public bool[] IsStored { get; } = [.. Enumerable.Range(0, fields).Select(index => index < leadingStored)];
 
         public string? Dropped { get; set; }
+
+        /// <summary>Gets the dropped fields that are 0 or false.</summary>
+        public List<(string Name, byte[] Json)> DroppedValues { get; } = [];
 
         public string? DroppedCollection { get; set; }
     }

@@ -83,12 +83,12 @@ internal static class ScalarCodecs
     private sealed class Text(Type type, Func<string, object> parse) : Scalar(type)
     {
         public override IEnumerable<CodecMember> Members =>
-            Type.IsEnum ? Enum.GetNames(Type).Select(static name => new CodecMember(name)) : [];
+            Type.IsEnum ? Enum.GetNames(Type).Select(name => new CodecMember(Type, name)) : [];
 
         public override void Write(GraphWriter graph, object value)
         {
             string text = value as string ?? Format(value);
-            if (text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF') && text.EnumerateRunes().Contains(Rune.ReplacementChar))
+            if (NeedsBytes(text))
                 graph.Write(s_all[typeof(byte[])], MemoryMarshal.AsBytes(text.AsSpan()).ToArray());
             else
                 graph.Json.WriteStringValue(text);
@@ -97,9 +97,17 @@ internal static class ScalarCodecs
         public override object Read(GraphReader graph, ref Utf8JsonReader json) =>
             parse(
                 json.TokenType == JsonTokenType.StartArray
-                    ? new string(MemoryMarshal.Cast<byte, char>((byte[])graph.Read(s_all[typeof(byte[])], ref json)!))
+                    ? TextOf((byte[])graph.Read(s_all[typeof(byte[])], ref json)!)
                     : json.GetString()!
             );
+
+        private static bool NeedsBytes(string text) =>
+            text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF') && text.EnumerateRunes().Contains(Rune.ReplacementChar);
+
+        private string TextOf(byte[] bytes) =>
+            bytes.Length % sizeof(char) == 0 && new string(MemoryMarshal.Cast<byte, char>(bytes)) is var text && NeedsBytes(text)
+                ? text
+                : throw new JsonException($"The stored value is not a {Type}.");
     }
 
     private sealed class Bytes() : Codec(typeof(byte[]))
