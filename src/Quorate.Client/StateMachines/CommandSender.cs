@@ -73,7 +73,7 @@ internal sealed class CommandSender(MachineCopy copy, CopyRoster roster, Machine
         && command.TrySetException(
             new QuorateUnavailableException(
                 $"Cannot execute this command on {copy.Store} yet: the open copy {other} does not know "
-                    + $"\"{name.TrimStart('.', '$').Replace('/', '.')}\". Try again when all copies run this release."
+                    + $"\"{name.TrimStart('.', '$')}\". Try again when all copies run this release."
             )
         );
 

@@ -62,7 +62,7 @@ internal sealed class CopyRoster(MachineCopy copy) : IAsyncDisposable
             copy.Progress
         )
         {
-            CommandTypes = copy.Class.CommandTypes,
+            Schema = copy.Class.Schema,
         };
         if (entry == _registered || IsReadOnly)
             return;
@@ -98,9 +98,9 @@ internal sealed class CopyRoster(MachineCopy copy) : IAsyncDisposable
     private void CheckCommandTypes(CopyEntry other)
     {
         string? scalar = MemberNames.FindRetyped(copy.Class.CommandNames, other.CommandNames);
-        if ((scalar ?? MemberNames.FindRetyped(copy.Class.CommandTypes, other.CommandTypes ?? "")) is not { } name)
+        if ((scalar ?? copy.Class.Schema.FindRetyped(other.Schema)) is not { } name)
             return;
-        string cause = $"{name} has another type in the open copy {other.Copy.Name}. Add a new field instead.";
+        string cause = $"{name.TrimStart('$')} has another type in the open copy {other.Copy.Name}. Add a new field instead.";
         if (scalar is not null || copy.Problems.IsStrict)
             throw new QuorateConfigurationException($"Cannot open {copy.Store}: {cause}");
         copy.Problems.WarnOrRefuse(new($"may lose values of its commands: {cause}", IsCertain: false));

@@ -30,7 +30,7 @@ internal sealed class MachineClass
         Commands = commands.AddChoices(new(typeof(IStateMachineCommand), null) { MaxDepth = MaxCommandDepth }, _handlers.Keys, "command");
         Hazards = ClassHazards.Find(type, [.. state.Objects, .. commands.Objects]);
         (StateNames, CommandNames) = (MemberNames.ReadableBy(State, withValues: false), MemberNames.ReadableBy(Commands, withValues: true));
-        CommandTypes = MemberNames.TypesOf(Commands);
+        Schema = CommandSchema.Of(Commands);
         Initial = State.Encode(Activator.CreateInstance(type));
         if (!Initial.Span.SequenceEqual(State.Encode(Activator.CreateInstance(type)).Span))
             throw new NotSupportedException(
@@ -55,7 +55,7 @@ internal sealed class MachineClass
 
     public string CommandNames { get; }
 
-    public string CommandTypes { get; }
+    public CommandSchema Schema { get; }
 
     /// <summary>Encodes a command, and decodes it again, because a command that cannot be read would stop all copies.</summary>
     /// <returns>The decoded command only if it is immutable, so that neither the caller's culture nor an earlier run can affect it.</returns>

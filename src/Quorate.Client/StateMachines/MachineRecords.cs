@@ -73,8 +73,8 @@ internal sealed record CommandId(long Position, int Index)
 /// <param name="Progress">Release 0.4.0 does not report it.</param>
 internal sealed record CopyEntry(StateMachineCopy Copy, string StateNames, string CommandNames, int Build, CopyProgress? Progress = null)
 {
-    /// <summary>Gets the types of the commands' fields. Release 0.4.0 does not report them.</summary>
-    public string? CommandTypes { get; init; }
+    /// <summary>Gets the commands that the copy can read. Release 0.4.0 reports only their names.</summary>
+    public CommandSchema? Schema { get; init; }
 
     /// <summary>Gets whether the copy returns results, so that it may have applied any command in the log.</summary>
     [JsonIgnore]

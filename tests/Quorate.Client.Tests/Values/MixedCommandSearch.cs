@@ -29,15 +29,15 @@ public sealed class MixedCommandSearch
         Of(new SortedSet<int> { 2, 1 }),
         Of(new Dictionary<int, int> { [2] = 1, [1] = 2 }),
         Of(new SortedDictionary<int, int> { [2] = 1 }),
-        Of(new Plain.Order(1)),
-        Of(new WithQuiet.Order(1)),
-        Of(new WithNotify.Order(1, Notify: false)),
-        Of(new WithNotify.Order(1)),
-        Of(new WithCap.Order(1, Cap: 0)),
-        Of(new WithCap.Order(1, Cap: null)),
-        Of(new WithDefault.Order(1, Cap: null)),
-        Of(new List<Plain.Order> { new(1) }),
-        Of(new List<WithNotify.Order>(Enumerable.Repeat(new WithNotify.Order(1, Notify: false), 2))),
+        Of(new Limit(1)),
+        Of(new Quiet(1)),
+        Of(new Notifying(1, Notify: false)),
+        Of(new Notifying(1)),
+        Of(new Capped(1, Cap: 0)),
+        Of(new Capped(1, Cap: null)),
+        Of(new Defaulted(1, Cap: null)),
+        Of(new List<Limit> { new(1) }),
+        Of(new List<Notifying>(Enumerable.Repeat(new Notifying(1, Notify: false), 2))),
     ];
 
     [Fact]
@@ -52,18 +52,18 @@ public sealed class MixedCommandSearch
     [Fact]
     public void A_new_field_may_have_its_empty_initial_value_and_a_list_may_become_an_array()
     {
-        Assert.Null(FindReport(Of(new WithQuiet.Order(1)), Of(new Plain.Order(1))));
-        Assert.Null(FindReport(Of(new WithCap.Order(1, Cap: null)), Of(new Plain.Order(1))));
-        Assert.Null(FindReport(Of(new List<WithQuiet.Order>(Enumerable.Repeat(new WithQuiet.Order(1), 2))), Of<Plain.Order[]>([])));
-        Assert.Equal("Order/notify", FindReport(Of(new WithNotify.Order(1, Notify: false)), Of(new Plain.Order(1))));
+        Assert.Null(FindReport(Of(new Quiet(1)), Of(new Limit(1))));
+        Assert.Null(FindReport(Of(new Capped(1, Cap: null)), Of(new Limit(1))));
+        Assert.Null(FindReport(Of(new List<Quiet>(Enumerable.Repeat(new Quiet(1), 2))), Of<Limit[]>([])));
+        Assert.Equal("value.notify", FindReport(Of(new Notifying(1, Notify: false)), Of(new Limit(1))));
     }
 
     private static Sample Of<T>(T value) => new(new(typeof(Holder<T>)), new Put<T>(value));
 
     private static string? FindReport(Sample sender, Sample other)
     {
-        var entry = new CopyEntry(new("other", 1, 0, null), "", other.Class.CommandNames, 0) { CommandTypes = other.Class.CommandTypes };
-        return MemberNames.FindRetyped(sender.Class.CommandTypes, other.Class.CommandTypes)
+        var entry = new CopyEntry(new("other", 1, 0, null), "", other.Class.CommandNames, 0) { Schema = other.Class.Schema };
+        return sender.Class.Schema.FindRetyped(other.Class.Schema)
             ?? new CommandCheck(sender.Class, [entry]).FindUnknown(sender.Bytes)?.Name;
     }
 
@@ -85,30 +85,15 @@ public sealed class MixedCommandSearch
         public byte[] Bytes { get; } = Class.Encode(Command).Bytes.ToArray();
     }
 
-    private static class Plain
-    {
-        public sealed record Order(int Id);
-    }
+    private sealed record Limit(int Id);
 
-    private static class WithQuiet
-    {
-        public sealed record Order(int Id, bool IsQuiet = false);
-    }
+    private sealed record Quiet(int Id, bool IsQuiet = false);
 
-    private static class WithNotify
-    {
-        public sealed record Order(int Id, bool Notify = true);
-    }
+    private sealed record Notifying(int Id, bool Notify = true);
 
-    private static class WithCap
-    {
-        public sealed record Order(int Id, int? Cap);
-    }
+    private sealed record Capped(int Id, int? Cap);
 
-    private static class WithDefault
-    {
-        public sealed record Order(int Id, int? Cap = 3);
-    }
+    private sealed record Defaulted(int Id, int? Cap = 3);
 
     private sealed record Put<T>(T Value) : IStateMachineCommand;
 

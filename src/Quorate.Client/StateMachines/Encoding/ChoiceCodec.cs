@@ -13,7 +13,7 @@ internal sealed class ChoiceCodec : Codec
         : base(type) => (_usual, HasIdentity) = (usual, false);
 
     public override IEnumerable<CodecMember> Members =>
-        [.. _byTag.Select(one => new CodecMember(Type, one.Key, one.Value)), .. _usual?.Members ?? []];
+        [.. _byTag.Select(static one => new CodecMember(one.Key, one.Value)), .. _usual?.Members ?? []];
 
     public void Add(Codec choice)
     {

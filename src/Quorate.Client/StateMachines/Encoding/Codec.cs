@@ -120,11 +120,10 @@ internal abstract class Codec(Type type)
 }
 
 /// <summary>A field, a type tag or a named value.</summary>
-/// <param name="Owner">The type that has it.</param>
 /// <param name="Name">The stored name.</param>
 /// <param name="Codec">The codec of its value, or null for a named value.</param>
 /// <param name="Declared">The declared type of a field.</param>
-internal readonly record struct CodecMember(Type Owner, string Name, Codec? Codec = null, Type? Declared = null);
+internal readonly record struct CodecMember(string Name, Codec? Codec = null, Type? Declared = null);
 
 /// <summary>The progress in a value whose parts are being written or read. Its codec decides what the numbers and the state mean.</summary>
 internal record struct Frame(Codec Codec, object? Value, object? State = null, long Offset = 0)

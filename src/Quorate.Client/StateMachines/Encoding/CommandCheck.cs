@@ -5,64 +5,61 @@ namespace Quorate.Client.StateMachines;
 /// <summary>Finds the part of a command at which another copy would stop, or which it would lose.</summary>
 internal sealed class CommandCheck
 {
-    private readonly Codec _commands;
-    private readonly Dictionary<string, string> _copyLackingName = [];
+    private readonly MachineClass _class;
+
+    /// <summary>The members that a copy lacks, by their node and name, each with its description and that copy.</summary>
+    private readonly Dictionary<(int Node, string Name), (string Name, string Copy)> _unknown = [];
 
     public CommandCheck(MachineClass type, IEnumerable<CopyEntry> readers)
     {
-        _commands = type.Commands;
+        _class = type;
         foreach (var reader in readers)
-        {
-            var missing = MemberNames.FindMissing(type.CommandTypes, reader.CommandTypes ?? "");
-            foreach (string name in type.CommandNames.Split(' ').Except(reader.CommandNames.Split(' ')).Concat(missing))
-                _copyLackingName[name] = reader.Copy.Name;
-        }
+        foreach (var pair in UnknownTo(reader))
+            _unknown[(pair.Node, pair.Name)] = ($"{pair.Parent}.{pair.Name}", reader.Copy.Name);
     }
 
-    /// <summary>Returns one of the <see cref="MemberNames"/> that the command needs, and a copy that lacks it.</summary>
+    /// <summary>Returns a member that the command needs, and a copy that lacks it.</summary>
     /// <remarks>
     /// A copy drops an unknown field that is empty, and its snapshot then gives that field its initial value. That must be the same value.
     /// </remarks>
     public (string Name, string Copy)? FindUnknown(ReadOnlySpan<byte> command)
     {
-        if (_copyLackingName.Count == 0)
+        if (_unknown.Count == 0)
             return null;
-        foreach (var uses in UnknownIn(command).GroupBy(static use => use.Name, static use => use.EmptyField))
-            if (uses.Contains(null) || !IsRestored(command, uses.OfType<Range>()))
-                return (uses.Key, _copyLackingName[uses.Key]);
+        foreach (var uses in UsesIn(command).GroupBy(static use => use.Member, static use => use.EmptyField))
+            if (_unknown.TryGetValue(uses.Key, out var unknown) && (uses.Contains(null) || !IsRestored(command, uses.OfType<Range>())))
+                return unknown;
         return null;
     }
 
-    private List<Use> UnknownIn(ReadOnlySpan<byte> command)
+    private IEnumerable<MemberPair> UnknownTo(CopyEntry reader)
     {
-        var (uses, parents) = (new List<Use>(), new Stack<CodecMember>());
-        var current = new CodecMember(typeof(object), "", _commands);
+        if (reader.Schema is not null)
+            return _class.Schema.PairWith(reader.Schema).Where(static pair => pair.Other is null);
+        var lacking = _class.CommandNames.Split(' ').Except(reader.CommandNames.Split(' ')).ToHashSet();
+        return _class.Schema.PairWith(_class.Schema).Where(pair => lacking.Contains($"{pair.Parent}.{pair.Name}"));
+    }
+
+    private List<Use> UsesIn(ReadOnlySpan<byte> command)
+    {
+        var (uses, parents, node) = (new List<Use>(), new Stack<int>(), 0);
         for (var json = Codec.Read(command); json.Read(); )
         {
             if (json.TokenType == JsonTokenType.PropertyName)
             {
                 var (name, start) = (json.GetString()!, (int)json.TokenStartIndex);
                 json.Read();
-                current = Visit(parents.Peek(), name, Codec.IsEmpty(json) ? start..(int)json.BytesConsumed : null);
+                uses.Add(new((parents.Peek(), name), Codec.IsEmpty(json) ? start..(int)json.BytesConsumed : null));
+                node = _class.Schema.Find(parents.Peek(), name)?.Node ?? -1;
             }
             if (json.TokenType == JsonTokenType.StartObject)
-                parents.Push(current);
+                parents.Push(node);
             else if (json.TokenType == JsonTokenType.EndObject)
-                current = parents.Pop();
+                node = parents.Pop();
             else if (json.TokenType == JsonTokenType.String)
-                foreach (string flag in json.GetString()!.Split(", "))
-                    Visit(current, flag, null);
+                uses.AddRange(json.GetString()!.Split(", ").Select(flag => new Use((node, flag), null)));
         }
         return uses;
-
-        CodecMember Visit(CodecMember parent, string name, Range? emptyField)
-        {
-            if (parent.Codec?.Members.FirstOrDefault(one => one.Name == name) is not { Owner: not null } member)
-                return default; // an ordinary string, or a comparer
-            if (Array.Find([$"{parent.Name}.{name}", MemberNames.ByOwner(member)], _copyLackingName.ContainsKey) is { } unknown)
-                uses.Add(new(unknown, emptyField));
-            return member;
-        }
     }
 
     /// <summary>Replaces the fields with spaces, because a reference is an offset.</summary>
@@ -80,7 +77,7 @@ internal sealed class CommandCheck
         }
         try
         {
-            return _commands.Encode(_commands.Decode(without)).Span.SequenceEqual(command);
+            return _class.Commands.Encode(_class.Commands.Decode(without)).Span.SequenceEqual(command);
         }
         catch (JsonException)
         {
@@ -88,7 +85,7 @@ internal sealed class CommandCheck
         }
     }
 
-    /// <param name="Name">A name that another copy lacks.</param>
+    /// <param name="Member">A member that the reader must know, or a string, which may be an enum value.</param>
     /// <param name="EmptyField">The bytes of the field if it is null, 0 or false.</param>
-    private readonly record struct Use(string Name, Range? EmptyField);
+    private readonly record struct Use((int Node, string Name) Member, Range? EmptyField);
 }

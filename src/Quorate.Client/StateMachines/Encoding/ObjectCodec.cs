@@ -25,8 +25,8 @@ internal sealed class ObjectCodec(Type type) : Codec(type)
 
     public override IEnumerable<CodecMember> Members =>
         [
-            .. _fields.Select(one => new CodecMember(Type, Encoding.UTF8.GetString(one.Name), one.Codec, one.Info.FieldType)),
-            .. _constants.Values.Select(name => new CodecMember(Type, name)),
+            .. _fields.Select(static one => new CodecMember(Encoding.UTF8.GetString(one.Name), one.Codec, one.Info.FieldType)),
+            .. _constants.Values.Select(static name => new CodecMember(name)),
         ];
 
     public static IEnumerable<Type> WithBaseTypes(Type type)

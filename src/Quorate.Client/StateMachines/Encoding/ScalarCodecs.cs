@@ -83,7 +83,7 @@ internal static class ScalarCodecs
     private sealed class Text(Type type, Func<string, object> parse) : Scalar(type)
     {
         public override IEnumerable<CodecMember> Members =>
-            Type.IsEnum ? Enum.GetNames(Type).Select(name => new CodecMember(Type, name)) : [];
+            Type.IsEnum ? Enum.GetNames(Type).Select(static name => new CodecMember(name)) : [];
 
         public override void Write(GraphWriter graph, object value)
         {
