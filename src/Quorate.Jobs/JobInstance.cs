@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
 namespace Quorate.Jobs;
@@ -15,6 +16,9 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
         static _ => new ChangeSignal()
     );
     private readonly TaskCompletionSource<long> _number = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Whether another job has each name. It is empty until the instances were read.</summary>
+    private readonly ConcurrentDictionary<string, bool> _collides = new();
     private volatile RunningInstances? _others;
 
     public JobStore Store => store;
@@ -50,7 +54,10 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
     public bool IsNewest(JobDefinition job) => IsNewest(job, _others);
 
     /// <summary>Determines whether this instance may schedule and run a job. At the strict level, no other job may have its name.</summary>
-    public bool MayRun(JobDefinition job) => MayRun(job, _others);
+    public bool MayRun(JobDefinition job) => !store.IsStrict || (_collides.TryGetValue(job.Name, out bool collides) && !collides);
+
+    /// <summary>Determines whether an instance of an earlier release can run an occurrence without changing its record.</summary>
+    public bool HasUnrecordedAttempts(JobDefinition job) => job.OneOff is null && _others?.HasUnrecordedAttempts(job.Name) == true;
 
     public async Task WaitUntilMayRunAsync(JobDefinition job, CancellationToken stopping)
     {
@@ -73,10 +80,28 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
     /// <param name="stalled">Withdraws the instance without the thread pool, so that the others do not wait for its schedules.</param>
     public async Task RunAsync(CancellationToken stalled, CancellationToken stopping)
     {
+        try
+        {
+            await RegisterAsync(stalled, stopping).ConfigureAwait(false);
+        }
+        catch (QuorateUnavailableException refusal) when (refusal.IsFull)
+        {
+            // Queued jobs must run without a registration, because they free the memory that it needs.
+            FindCollisions(await RunningInstances.ReadAsync(store, stopping).ConfigureAwait(false));
+            throw;
+        }
+    }
+
+    private async Task RegisterAsync(CancellationToken stalled, CancellationToken stopping)
+    {
         if (!Number.IsCompleted)
             _number.SetResult(await store.Numbers.AddAsync(1, stopping).ConfigureAwait(false));
         long number = await Number.ConfigureAwait(false);
-        var own = new InstanceRecord(jobs.ToDictionary(static job => job.Name, static job => job.Schedule.Text)) { Owners = _owners };
+        var own = new InstanceRecord(jobs.ToDictionary(static job => job.Name, static job => job.Schedule.Text))
+        {
+            Owners = _owners,
+            RecordsAttempts = true,
+        };
         var instances = store.Instances.WithTimeout(JobStore.CallTimeout);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stalled, stopping);
         try
@@ -99,20 +124,26 @@ internal sealed class JobInstance(JobStore store, JobDefinition[] jobs, string a
             var before = _others;
             var others = new RunningInstances(entries.Where(entry => entry.Key != number), before);
             others.LogUnreadable(before, instances.Name, Logger);
-            foreach (var job in jobs)
-                problems.Set(this, job.Name, CollisionOf(job, others), LogLevel.Error);
+            FindCollisions(others);
             problems.Recovered(this);
             _others = others;
-            OnChanged(before, others, job =>
-                IsCurrent(job, before) != IsCurrent(job, others) || MayRun(job, before) != MayRun(job, others)
-            );
+            OnChanged(before, others, job => IsCurrent(job, before) != IsCurrent(job, others));
             foreach (var job in jobs.Where(IsNewest))
                 RefreshOf(job).Raise(); // an instance that is gone may have left dead letters that are not final
         }
     }
 
-    private bool MayRun(JobDefinition job, RunningInstances? others) =>
-        !store.IsStrict || (others is not null && CollisionOf(job, others) is null);
+    private void FindCollisions(RunningInstances others)
+    {
+        foreach (var job in jobs)
+        {
+            var (collision, mayRun) = (CollisionOf(job, others), MayRun(job));
+            problems.Set(this, job.Name, collision, LogLevel.Error);
+            _collides[job.Name] = collision is not null;
+            if (mayRun != MayRun(job))
+                WakeupOf(job).Raise();
+        }
+    }
 
     private bool IsNewest(JobDefinition job, RunningInstances? others) =>
         others?.With(job.Name).Take(1).All(newest => newest.Instance < Number.Result) == true;

@@ -51,7 +51,7 @@ internal sealed class JobMonitor(JobDefinition job, JobInstance instance, JobClo
         var refresh = _refresh.Next;
         var waiting = _waiting.ToArray();
         var backlog = await ReadAsync(stopping).ConfigureAwait(false);
-        if (backlog.DeadLetters > 0 && instance.IsNewest(job) && await _review.TryCorrectAsync(stopping).ConfigureAwait(false))
+        if (await _review.TryCorrectAsync(backlog.DeadLetters, stopping).ConfigureAwait(false))
             backlog = await ReadAsync(stopping).ConfigureAwait(false);
         var (pending, dead, overdue) = Backlog = backlog;
         foreach (var report in waiting.Where(report => pending == 0 || report.Value < Environment.TickCount64))

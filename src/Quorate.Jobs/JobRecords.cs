@@ -89,6 +89,9 @@ internal sealed record InstanceRecord(Dictionary<string, ScheduleText> Jobs) : I
 {
     public Dictionary<string, JobOwner>? Owners { get; init; }
 
+    /// <summary>Gets whether the instance keeps an <see cref="AttemptRecord"/> of each occurrence. Release 0.4.0 does not.</summary>
+    public bool RecordsAttempts { get; init; }
+
     public bool IsValid() =>
         Jobs?.Values.All(static text => text is { Expression: not null, TimeZone: not null }) == true
         && Owners?.Values.All(static owner => owner?.IsValid() == true) != false;

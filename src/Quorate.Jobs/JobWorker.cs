@@ -55,7 +55,7 @@ internal sealed class JobWorker(
             monitor.Refresh();
             LogFailure(turn, failure);
         }
-        if (turn.Attempt > 0 && !turn.IsExhausted)
+        if (turn.Attempt > 0 && !turn.IsReturned)
             await failures.RecordAsync(job, turn.Attempt, turn.Failure is not null, stopping).ConfigureAwait(false);
     }
 
@@ -145,14 +145,16 @@ internal sealed class JobWorker(
     {
         if (!instance.MayRun(job))
             throw new JobDeferredException(static _ => Task.CompletedTask);
-        if (await runner.RunAsync(item, waiting, held).ConfigureAwait(false) is not { } outcome)
+        try
         {
-            // The queue's count began again when the item returned from the dead letters. It now catches up without further attempts.
-            turn.IsExhausted = true;
-            await item.RetryAsync(TimeSpan.Zero, held).ConfigureAwait(false);
+            (turn.Attempt, turn.Failure) = await runner.RunAsync(item, waiting, held).ConfigureAwait(false);
+        }
+        catch (ItemReturnedException returned)
+        {
+            turn.IsReturned = true;
+            await item.RetryAsync(returned.Delay, held).ConfigureAwait(false);
             return;
         }
-        (turn.Attempt, turn.Failure) = outcome;
         await (turn.Failure is null ? item.CompleteAsync(CancellationToken.None) : FailAsync(item, turn.Failure, held)).ConfigureAwait(
             false
         );
@@ -175,7 +177,7 @@ internal sealed class JobWorker(
 
         public Exception? Failure { get; set; }
 
-        public bool IsExhausted { get; set; }
+        public bool IsReturned { get; set; }
 
         public JobDeferredException? Deferral { get; set; }
     }

@@ -47,6 +47,9 @@ internal sealed class RunningInstances
                 yield return new(number, schedule, record.Owners?.GetValueOrDefault(job));
     }
 
+    public bool HasUnrecordedAttempts(string job) =>
+        _newestFirst.Any(one => one.Record is { RecordsAttempts: false } record && record.Jobs.ContainsKey(job));
+
     /// <summary>Returns the different forms in which the instances have a job.</summary>
     public HashSet<(ScheduleText, JobOwner?)> FormsOf(string job) => [.. With(job).Select(static one => (one.Schedule, one.Owner))];
 

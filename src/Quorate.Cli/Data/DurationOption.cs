@@ -15,9 +15,11 @@ internal sealed class DurationOption : Option<string?>
         Validators.Add(given => Parse(given.Tokens[^1].Value));
     }
 
+    public bool AllowsZero { get; init; }
+
     public TimeSpan? Of(ParseResult parsed) => parsed.GetValue(this) is { } text ? Parse(text) : null;
 
     private TimeSpan Parse(string text) =>
-        QueryDurations.Parse(text)
+        QueryDurations.Parse(text, AllowsZero)
         ?? throw new CommandException($"{Name}: '{text}' is not allowed; it must be a duration such as {Durations.Examples}");
 }

@@ -153,7 +153,7 @@ internal static class JobsCommand
     {
         var id = Id();
         var json = new Option<string>("--arguments") { Description = "New arguments (default: unchanged)", HelpName = "JSON" };
-        var delay = new DurationOption("--delay", "Time until the job is due (default: unchanged)");
+        var delay = new DurationOption("--delay", "Time until the job is due (default: unchanged)") { AllowsZero = true };
         var command = new Command(
             "replace",
             "Stop a one-off job, and enqueue it with new arguments or a new time. Exits with 3 if it does not exist."

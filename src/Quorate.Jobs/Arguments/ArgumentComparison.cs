@@ -61,7 +61,9 @@ internal sealed class ArgumentComparison(ArgumentShape read, Dictionary<string, 
 
     private ArgumentChange? Describe(string? loss)
     {
-        string[] missing = [.. read.FindUnset(_stored.Contains).Where(one => _objects.Contains(one.Parent)).Select(static one => one.Path)];
+        // An unchanged type lacks the values that the serializer omits, so those matter only beside an unknown property.
+        var unset = read.FindUnset(_stored.Contains).Where(one => _objects.Contains(one.Parent) && (!one.IsOmitted || _unknown.Count > 0));
+        string[] missing = [.. unset.Select(static one => one.Path)];
         var unknown = _unknown.Where(one => one.Value || missing.Length > 0).Select(static one => one.Key);
         string text =
             Sentence(
@@ -70,11 +72,12 @@ internal sealed class ArgumentComparison(ArgumentShape read, Dictionary<string, 
             )
             + Sentence(
                 missing.Select(static path => $"{path} is required, but not stored"),
-                "Make a new property nullable, or give its parameter a default value."
+                "Make a new property nullable, or give its parameter a default value. If zero or false is right for it, mark it with "
+                    + "[JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]."
             )
             + Sentence(
                 written.Select(one => DescribeChange(one.Key, one.Value)).OfType<string>(),
-                "Keep the types of properties, and the names and numbers of enum values."
+                "Keep the types of properties, and the names and numbers of enum values and derived types."
             )
             + Sentence(
                 loss is null
@@ -96,7 +99,7 @@ internal sealed class ArgumentComparison(ArgumentShape read, Dictionary<string, 
         if (_stored.Contains(path) || path.EndsWith("[]", StringComparison.Ordinal))
             return own.Count == 0 ? null : $"{path} was enqueued as {kinds}, but is now {string.Join('|', own)}";
 
-        // The name of an enum's value matters only if its number was stored.
+        // The name of an enum's value or a derived type matters only if its number was stored.
         return path.LastIndexOf('=') is > 0 and var end && _numbers.Contains(path[..end])
             ? $"{path} was enqueued as {kinds}, but is now {(own.Count == 0 ? "undefined" : string.Join('|', own))}"
             : null;
@@ -123,11 +126,26 @@ internal sealed class ArgumentComparison(ArgumentShape read, Dictionary<string, 
             foreach (var entry in json.EnumerateObject())
                 Visit(entry.Value, path + "[]");
         else if (kinds.Contains(Record))
-        {
-            _objects.Add(path);
-            foreach (var property in json.EnumerateObject().Where(static property => property.Name != "$id"))
-                VisitProperty(property.Value, PathOf(path, property.Name), acceptsUnknown: kinds.Contains(Any));
-        }
+            VisitRecord(json, path);
+    }
+
+    private void VisitRecord(JsonElement json, string path)
+    {
+        string? name = read.DiscriminatorAt(path);
+        string own =
+            name is not null
+            && json.TryGetProperty(name, out var type)
+            && PathOfDerived(path, type) is var derived
+            && read.KindsAt(derived) is not null
+                ? derived
+                : path;
+        _objects.Add(own);
+        foreach (var property in json.EnumerateObject().Where(static property => property.Name != "$id"))
+            VisitProperty(
+                property.Value,
+                PathOf(property.Name == name ? path : own, property.Name),
+                acceptsUnknown: read.KindsAt(own)!.Contains(Any)
+            );
     }
 
     private void VisitProperty(JsonElement value, string path, bool acceptsUnknown)

@@ -53,6 +53,20 @@ internal sealed class ArgumentLoss
         return isOrdinalEquality || standard?.GetValue(null) == comparer ? null : comparer;
     }
 
+    /// <summary>Returns the same number for values that <see cref="Compare"/> finds equal.</summary>
+    private static int HashOf(object? value, int depth = 4) =>
+        value switch
+        {
+            IComparable and not ITuple when value is Enum || ArgumentShape.IsOfFramework(value.GetType()) => value.GetHashCode(),
+            null or IEnumerable => 0,
+            _ when depth == 0 || IsOpaque(value) => 0,
+            _ => FieldsOf(value.GetType()).Aggregate(0, (hash, field) => HashCode.Combine(hash, HashOf(field.GetValue(value), depth - 1))),
+        };
+
+    private static bool IsOpaque(object value) =>
+        value is JsonElement or Memory<byte> or ReadOnlyMemory<byte>
+        || (value is not (ValueType or ITuple) && ArgumentShape.IsOfFramework(value.GetType()));
+
     private string? Compare(object? original, object? copy, string path)
     {
         if (ReferenceEquals(original, copy) || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
@@ -60,6 +74,8 @@ internal sealed class ArgumentLoss
         string name = ArgumentShape.NameOf(path);
         if (original is null || copy is null)
             return $"{name} is not stored";
+        if (original is JsonNode)
+            return null;
         if (original is IEnumerable items and not string && copy is IEnumerable copies)
             return ComparePair(original, copy, () => CompareCollections(items, copies, path));
         var type = original.GetType();
@@ -71,8 +87,7 @@ internal sealed class ArgumentLoss
                 : ComparePair(original, copy, () => CompareObjects(original, copy, path));
         if (original is IComparable and not ITuple)
             return original.Equals(copy) ? null : $"{name} is not stored";
-        bool isOpaque = original is JsonElement or Memory<byte> or ReadOnlyMemory<byte> || !(type.IsValueType || original is ITuple);
-        return isOpaque ? null : CompareFields(original, copy, path);
+        return IsOpaque(original) ? null : CompareFields(original, copy, path);
     }
 
     private string? ComparePair(object original, object copy, Func<string?> compare)
@@ -109,7 +124,7 @@ internal sealed class ArgumentLoss
     {
         if (original is byte[] bytes && copy is byte[] copiedBytes && bytes.AsSpan().SequenceEqual(copiedBytes))
             return null;
-        if (original is JsonNode || ArgumentShape.IsUninitialized(original) || ArgumentShape.IsUninitialized(copy))
+        if (ArgumentShape.IsUninitialized(original) || ArgumentShape.IsUninitialized(copy))
             return null;
         if (ComparerOf(original)?.GetType() != ComparerOf(copy)?.GetType())
             return $"the comparer of {path} is not stored";
@@ -117,11 +132,13 @@ internal sealed class ArgumentLoss
             copies = [.. copy];
         if (items.Count != copies.Count)
             return $"the items of {path} are not all stored";
+        ILookup<int, object?>? unordered = null;
         for (int i = 0; i < items.Count; i++)
-            if (Compare(items[i], copies[i], path + "[]") is { } loss && (original is IList || !HasCopy(items[i], copies, path)))
+            if (Compare(items[i], copies[i], path + "[]") is { } loss && (original is IList || !HasCopy(items[i])))
                 return loss;
         return null;
-    }
 
-    private bool HasCopy(object? item, List<object?> copies, string path) => copies.Exists(copy => Compare(item, copy, path) is null);
+        bool HasCopy(object? item) =>
+            (unordered ??= copies.ToLookup(static one => HashOf(one)))[HashOf(item)].Any(one => Compare(item, one, path) is null);
+    }
 }

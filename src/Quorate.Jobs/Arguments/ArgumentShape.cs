@@ -1,4 +1,6 @@
 using System.Collections;
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -9,7 +11,7 @@ namespace Quorate.Jobs;
 
 /// <summary>
 /// Describes what deserialized arguments hold at each JSON path: the kinds of the values at <c>Items[].Price</c>, and the names of an enum's
-/// value at <c>Plan=2</c>. The producer stores its description in the ticket, and the worker compares it with its own.
+/// value at <c>Plan=2</c>. A derived type has its own paths, such as <c>Payment(card).Digits</c>. The producer stores its description in the ticket, and the worker compares it with its own.
 /// </summary>
 [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = Optional)]
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Optional)]
@@ -23,6 +25,7 @@ internal sealed class ArgumentShape
     public const string Dictionary = "dictionary";
     public const string List = "list";
     public const string Set = "set";
+    public const string Stack = "stack";
     public const string Computed = "computed";
 
     /// <summary>A value that the application converts or discards itself, so any stored value is acceptable.</summary>
@@ -30,16 +33,20 @@ internal sealed class ArgumentShape
 
     private const int MaxStoredPaths = 256;
 
+    private static readonly Type[] s_stacks = [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>)];
+
     private readonly QuorateClientSerializer _serializer;
     private readonly HashSet<object> _visited = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<string, SortedSet<string>> _kinds;
-    private readonly Dictionary<string, (string Parent, JsonTypeInfo Owner, JsonPropertyInfo Property)> _defaults = [];
+    private readonly Dictionary<string, (string Parent, JsonTypeInfo Owner, JsonPropertyInfo Property, bool IsOmitted)> _defaults = [];
+    private readonly Dictionary<string, string> _discriminators;
 
     public ArgumentShape(QuorateClientSerializer serializer, object? arguments, Type type)
     {
         _serializer = serializer;
         bool ignoresCase = serializer.GetJsonContract(type)?.Options.PropertyNameCaseInsensitive == true;
         _kinds = new(ignoresCase ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal);
+        _discriminators = new(_kinds.Comparer);
         Add(arguments, type, "");
     }
 
@@ -49,6 +56,8 @@ internal sealed class ArgumentShape
     public HashSet<string> Unstored { get; } = [];
 
     public static string PathOf(string parent, string name) => parent.Length == 0 ? name : $"{parent}.{name}";
+
+    public static string PathOfDerived(string path, object discriminator) => FormattableString.Invariant($"{path}({discriminator})");
 
     public static string NameOf(string path) => path.Length == 0 ? "the object" : path;
 
@@ -70,12 +79,15 @@ internal sealed class ArgumentShape
     /// <summary>Gets the kinds at a path. They are empty if it holds only null, and null if the type has no such path.</summary>
     public IReadOnlySet<string>? KindsAt(string path) => _kinds.GetValueOrDefault(path);
 
-    /// <summary>Lists the required properties that hold null or zero, with the paths of their objects.</summary>
+    /// <summary>Gets the name of the property that selects the type at a path, or null if that type is not polymorphic.</summary>
+    public string? DiscriminatorAt(string path) => _discriminators.GetValueOrDefault(path);
+
+    /// <summary>Lists the required properties that hold null or zero, the paths of their objects, and whether the serializer omits such a value.</summary>
     /// <param name="isStored">Determines whether the JSON has a path.</param>
-    public IEnumerable<(string Path, string Parent)> FindUnset(Func<string, bool> isStored) =>
+    public IEnumerable<(string Path, string Parent, bool IsOmitted)> FindUnset(Func<string, bool> isStored) =>
         _defaults
             .Where(one => !isStored(one.Key) && IsRequired(one.Value.Owner, one.Value.Property))
-            .Select(static one => (one.Key, one.Value.Parent));
+            .Select(static one => (one.Key, one.Value.Parent, one.Value.IsOmitted));
 
     public Dictionary<string, string> ToStored() =>
         _kinds
@@ -84,13 +96,26 @@ internal sealed class ArgumentShape
             .ToDictionary(static one => one.Key, static one => string.Join('|', one.Value));
 
     private static bool IsComputed(JsonTypeInfo owner, JsonPropertyInfo property) =>
-        property.Set is null && ParameterOf(owner, property) is null;
+        property.Set is null && ParameterOf(owner, property) is null && !IsPopulated(owner, property);
+
+    private static bool IsPopulated(JsonTypeInfo owner, JsonPropertyInfo property) =>
+        (property.ObjectCreationHandling ?? owner.PreferredPropertyObjectCreationHandling ?? owner.Options.PreferredObjectCreationHandling)
+            == JsonObjectCreationHandling.Populate
+        && !property.PropertyType.IsValueType
+        && property.PropertyType != typeof(string);
+
+    private static JsonIgnoreCondition ConditionOf(JsonTypeInfo owner, JsonPropertyInfo property) =>
+        (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition
+        ?? owner.Options.DefaultIgnoreCondition;
+
+    private static bool IsOmitted(object owner, JsonTypeInfo contract, JsonPropertyInfo property, object? value) =>
+        (value is null && ConditionOf(contract, property) == JsonIgnoreCondition.WhenWritingNull)
+        || property.ShouldSerialize?.Invoke(owner, value) == false;
 
     private static bool IsRequired(JsonTypeInfo owner, JsonPropertyInfo property)
     {
         var parameter = ParameterOf(owner, property);
-        var omitted = (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition
-            ?? owner.Options.DefaultIgnoreCondition;
+        var omitted = ConditionOf(owner, property);
         if (parameter is { HasDefaultValue: true } || omitted == JsonIgnoreCondition.WhenWritingDefault)
             return false;
         if (property.PropertyType.IsValueType)
@@ -123,6 +148,16 @@ internal sealed class ArgumentShape
 
     private static Type? InterfaceOf(Type type, Type generic) =>
         type.GetInterfaces().Prepend(type).FirstOrDefault(one => one.IsGenericType && one.GetGenericTypeDefinition() == generic);
+
+    private static string KindOf(object collection) =>
+        IsStack(collection.GetType()) ? Stack
+        : InterfaceOf(collection.GetType(), typeof(ISet<>)) is null ? List
+        : Set;
+
+    /// <summary>The serializer pushes the stored items, which reverses them.</summary>
+    private static bool IsStack(Type? type) =>
+        type is not null
+        && (type == typeof(Stack) || (type.IsGenericType && s_stacks.Contains(type.GetGenericTypeDefinition())) || IsStack(type.BaseType));
 
     private SortedSet<string> At(string path) =>
         _kinds.TryGetValue(path, out var kinds) ? kinds : _kinds[path] = new(StringComparer.Ordinal);
@@ -162,7 +197,7 @@ internal sealed class ArgumentShape
         At(path).Add(Record);
         if (contract.PolymorphismOptions is { } polymorphism)
         {
-            At(PathOf(path, polymorphism.TypeDiscriminatorPropertyName)).Add(Any);
+            path = AddDiscriminator(value.GetType(), contract.Type, polymorphism, path);
             contract = _serializer.GetJsonContract(value.GetType()) ?? contract;
         }
         if (
@@ -174,6 +209,22 @@ internal sealed class ArgumentShape
             Unstored.Add(path);
         foreach (var property in contract.Properties)
             AddProperty(value, contract, property, path);
+    }
+
+    /// <summary>A numeric discriminator is described like the value of an enum, because it can come to mean another type.</summary>
+    /// <returns>The path of the object's properties.</returns>
+    private string AddDiscriminator(Type type, Type declared, JsonPolymorphismOptions polymorphism, string path)
+    {
+        string name = _discriminators[path] = polymorphism.TypeDiscriminatorPropertyName;
+        At(PathOf(path, name)).Add(Any);
+        object? discriminator = polymorphism.DerivedTypes.FirstOrDefault(one => one.DerivedType == type).TypeDiscriminator;
+        if (discriminator is int number)
+            At(FormattableString.Invariant($"{PathOf(path, name)}={number}")).Add(type.Name);
+        if (discriminator is null || type == declared)
+            return path;
+        path = PathOfDerived(path, discriminator);
+        At(path).Add(Record);
+        return path;
     }
 
     private void AddProperty(object owner, JsonTypeInfo contract, JsonPropertyInfo property, string parent)
@@ -191,7 +242,7 @@ internal sealed class ArgumentShape
         }
         object? value = property.Get(owner);
         if (value is null || IsUninitialized(value))
-            _defaults[path] = (parent, contract, property);
+            _defaults[path] = (parent, contract, property, IsOmitted(owner, contract, property, value));
         if (value is not null && property.CustomConverter is not null)
             AddScalar(value, path, isConverted: true);
         else
@@ -208,7 +259,7 @@ internal sealed class ArgumentShape
                 Add(entry, element.GenericTypeArguments.LastOrDefault() ?? element, path + "[]");
             return;
         }
-        At(path).Add(InterfaceOf(value.GetType(), typeof(ISet<>)) is null ? List : Set);
+        At(path).Add(KindOf(value));
         if (value is IEnumerable items && !IsUninitialized(value))
             foreach (object? item in items)
                 Add(item, element, path + "[]");

@@ -6,8 +6,23 @@ namespace Quorate.Jobs;
 internal sealed record AttemptOutcome(int Number, Exception? Failure);
 
 /// <summary>One delivery of an item, and the changes that it makes to the item's <see cref="AttemptRecord"/>.</summary>
-internal sealed class Attempt(WorkItem<byte[]> item, Occurrence occurrence, AttemptEntry entry, int maxAttempts) : IDisposable
+/// <param name="trustsRecord">Whether every instance records its attempts. Otherwise, the queue's count applies.</param>
+internal sealed class Attempt(
+    WorkItem<byte[]> item,
+    Occurrence occurrence,
+    AttemptEntry entry,
+    int maxAttempts,
+    bool trustsRecord,
+    AttemptGate gate
+) : IDisposable
 {
+    /// <summary>The first attempt that can follow two crashes.</summary>
+    private const int FirstSuspect = 3;
+
+    private const int MaxDoublings = 4;
+
+    private static readonly TimeSpan s_firstClosure = TimeSpan.FromSeconds(30);
+
     private AttemptRecord _before = AttemptRecord.Unstarted;
 
     public WorkItem<byte[]> Item => item;
@@ -18,12 +33,13 @@ internal sealed class Attempt(WorkItem<byte[]> item, Occurrence occurrence, Atte
 
     public bool IsLast => Number >= maxAttempts;
 
-    public Isolation Isolation =>
-        !_before.IsOpen ? Isolation.None
-        : IsLast ? Isolation.Alone
-        : Isolation.InTurn;
+    /// <summary>Gets whether the last two attempts have crashed. One crash is no reason to suspect a job.</summary>
+    public bool IsSuspect => _before is { IsOpen: true, FollowsCrash: true };
 
-    public AttemptGate.Admission? Admission { get; private set; }
+    /// <summary>Gets how long a suspect's last attempt may hold back other jobs. It doubles with each crash that proved nothing.</summary>
+    public TimeSpan Closure => s_firstClosure * (1 << Doublings);
+
+    public AttemptGate.Admission Admission { get; } = new(gate);
 
     /// <summary>Gets the mark of the start, or null if none was sent.</summary>
     public byte[]? Mark { get; private set; }
@@ -31,18 +47,20 @@ internal sealed class Attempt(WorkItem<byte[]> item, Occurrence occurrence, Atte
     /// <summary>Gets or sets the ticket of a one-off job, as it was at the start.</summary>
     public JobTicket? Ticket { get; set; }
 
-    public async Task EnterAsync(AttemptGate gate, CancellationToken cancellationToken)
-    {
-        Dispose();
-        Admission = await gate.EnterAsync(Isolation, cancellationToken).ConfigureAwait(false);
-    }
+    /// <summary>Gets or sets the arguments that belong to <see cref="Ticket"/>.</summary>
+    public byte[]? Arguments { get; set; }
+
+    private int Doublings => Math.Clamp(Number - Math.Max(maxAttempts, FirstSuspect), 0, MaxDoublings);
+
+    /// <summary>Gets whether a crash is blamed on this attempt even if it is not alone, so that no job crashes its process forever.</summary>
+    private bool IsFinal => IsSuspect && Doublings == MaxDoublings;
 
     /// <summary>Reads the earlier attempts. That also keeps a worker that stalls before its commit from overwriting its successor's mark.</summary>
     /// <returns><see langword="false"/> if the item may have no further attempt.</returns>
     public async Task<bool> ReadEarlierAsync(QuorateTransaction transaction, CancellationToken cancellationToken)
     {
         byte[]? stored = await transaction.GetValueOrDefaultAsync(entry.Map, entry.Key, cancellationToken).ConfigureAwait(false);
-        var before = AttemptRecord.Before(stored, item.Attempt);
+        var before = AttemptRecord.Before(trustsRecord ? stored : null, item.Attempt);
         _before = before ?? _before;
         return before is not null;
     }
@@ -57,12 +75,13 @@ internal sealed class Attempt(WorkItem<byte[]> item, Occurrence occurrence, Atte
                 Delivery = item.Attempt,
                 IsOpen = true,
                 IsLast = IsLast,
-                IsAlone = IsLast && Admission!.IsAlone,
+                FollowsCrash = _before.IsOpen,
+                IsBlamed = Admission.IsAlone || IsFinal,
             }
         );
 
     public Task ShareAsync(QuorateTransaction transaction, CancellationToken cancellationToken) =>
-        ChangeAsync(transaction, static own => own with { IsAlone = false }, cancellationToken);
+        ChangeAsync(transaction, own => own with { IsBlamed = IsFinal }, cancellationToken);
 
     public Task FailAsync(QuorateTransaction transaction, CancellationToken cancellationToken) =>
         ChangeAsync(transaction, static own => own with { Mark = [], IsOpen = false }, cancellationToken);
@@ -76,11 +95,7 @@ internal sealed class Attempt(WorkItem<byte[]> item, Occurrence occurrence, Atte
 
     public void Remove(QuorateTransaction transaction) => transaction.Remove(entry.Map, entry.Key);
 
-    public void Dispose()
-    {
-        Admission?.Dispose();
-        Admission = null;
-    }
+    public void Dispose() => Admission.Dispose();
 
     private async Task ChangeAsync(QuorateTransaction transaction, Func<AttemptRecord, AttemptRecord> change, CancellationToken token)
     {

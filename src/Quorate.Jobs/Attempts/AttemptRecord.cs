@@ -31,11 +31,14 @@ internal sealed record AttemptRecord
 
     public bool IsLast { get; init; }
 
-    /// <summary>Gets whether no other job has run beside the last attempt, so that none can have caused its crash.</summary>
-    public bool IsAlone { get; init; }
+    /// <summary>Gets whether the attempt before the latest one has crashed.</summary>
+    public bool FollowsCrash { get; init; }
+
+    /// <summary>Gets whether a crash of the last attempt is attributed to this job, usually because no other has run beside it.</summary>
+    public bool IsBlamed { get; init; }
 
     /// <summary>Gets whether the item belongs among the dead letters once its latest attempt has ended.</summary>
-    public bool IsExhausted => IsLast && (!IsOpen || IsAlone);
+    public bool IsExhausted => IsLast && (!IsOpen || IsBlamed);
 
     /// <summary>Returns null if the value is missing, or is a mark of release 0.4.0.</summary>
     public static AttemptRecord? TryRead(byte[]? value) =>
@@ -47,7 +50,8 @@ internal sealed record AttemptRecord
                 Delivery = BinaryPrimitives.ReadInt32LittleEndian(value.AsSpan(^(CountBytes - sizeof(int)))),
                 IsOpen = (flags & 1) != 0,
                 IsLast = (flags & 2) != 0,
-                IsAlone = (flags & 4) != 0,
+                IsBlamed = (flags & 4) != 0,
+                FollowsCrash = (flags & 8) != 0,
             }
             : null;
 
@@ -58,8 +62,13 @@ internal sealed record AttemptRecord
         TryRead(stored) switch
         {
             null => new() { Started = delivery - 1, IsOpen = stored is not null },
-            { IsExhausted: false } record => new() { Started = record.Started, IsOpen = record.IsOpen },
-            var record => delivery > record.Delivery ? null : new() { IsOpen = record.IsOpen },
+            { IsExhausted: false } record => new()
+            {
+                Started = record.Started,
+                IsOpen = record.IsOpen,
+                FollowsCrash = record.FollowsCrash,
+            },
+            var record => delivery > record.Delivery ? null : new() { IsOpen = record.IsOpen, FollowsCrash = record.FollowsCrash },
         };
 
     public byte[] ToBytes()
@@ -67,7 +76,7 @@ internal sealed record AttemptRecord
         byte[] bytes = [.. Mark, .. new byte[CountBytes]];
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(^CountBytes), Started);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(^(CountBytes - sizeof(int))), Delivery);
-        bytes[^1] = (byte)((IsOpen ? 1 : 0) | (IsLast ? 2 : 0) | (IsAlone ? 4 : 0));
+        bytes[^1] = (byte)((IsOpen ? 1 : 0) | (IsLast ? 2 : 0) | (IsBlamed ? 4 : 0) | (FollowsCrash ? 8 : 0));
         return bytes;
     }
 }

@@ -8,8 +8,8 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
 {
     private const long WarningIntervalMillis = 60_000;
 
-    /// <summary>An attempt that runs alone may hang, or may wait for a job that it keeps out.</summary>
-    private static readonly TimeSpan s_maxAlone = TimeSpan.FromMinutes(5);
+    /// <summary>The item then returns to its queue, so that another instance can take it.</summary>
+    private static readonly TimeSpan s_maxTurnWait = TimeSpan.FromSeconds(30);
 
     private long _nextWarning;
 
@@ -17,29 +17,35 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
     {
         Started,
         Gone,
-        Exhausted,
         NeedsIsolation,
     }
 
     /// <param name="waiting">Gives up an attempt that has not started.</param>
     /// <param name="held">Interrupts the attempt.</param>
-    /// <returns>The outcome, or null if the item has had its last attempt.</returns>
     /// <exception cref="OperationCanceledException">The attempt was interrupted.</exception>
-    public async Task<AttemptOutcome?> RunAsync(WorkItem<byte[]> item, CancellationToken waiting, CancellationToken held)
+    public async Task<AttemptOutcome> RunAsync(WorkItem<byte[]> item, CancellationToken waiting, CancellationToken held)
     {
         if (JobJson.TryRead<Occurrence>(item.Value) is not { } occurrence || !Accepts(occurrence))
             return new(item.Attempt, new QuorateException(DescribeForeign(item)));
-        using var attempt = new Attempt(item, occurrence, instance.Store.AttemptsOf(job, item.Id, occurrence), job.Options.MaxAttempts);
+        using var attempt = new Attempt(
+            item,
+            occurrence,
+            instance.Store.AttemptsOf(job, item.Id, occurrence),
+            job.Options.MaxAttempts,
+            !instance.HasUnrecordedAttempts(job),
+            instance.Gate
+        );
         Func<QuorateTransaction, CancellationToken, Task> end = attempt.RefundAsync;
         try
         {
-            if (await StartAsync(attempt, waiting, held).ConfigureAwait(false) is not Start.Started and var start)
-                return start == Start.Gone ? new(item.Attempt, null) : null;
+            if (await StartAsync(attempt, waiting, held).ConfigureAwait(false) == Start.Gone)
+                return new(item.Attempt, null);
             var failure = await RunAdmittedAsync(attempt, held).ConfigureAwait(false);
             end = failure is null ? (transaction, token) => FinishAsync(transaction, attempt, token) : attempt.FailAsync;
             return new(attempt.Number, failure);
         }
-        catch (OperationCanceledException interrupted) when (interrupted is not JobDeferredException && !item.IsHeld)
+        catch (OperationCanceledException interrupted)
+            when (interrupted is not (JobDeferredException or ItemReturnedException) && !item.IsHeld)
         {
             end = attempt.AbandonAsync;
             throw;
@@ -65,35 +71,63 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
 
     protected abstract Task FinishAsync(QuorateTransaction transaction, Attempt attempt, CancellationToken cancellationToken);
 
-    protected void Warn(string what, Attempt attempt, Exception cause)
+    protected void Warn(string what, Attempt attempt, string reason)
     {
         if (Environment.TickCount64 < Volatile.Read(ref _nextWarning))
             return;
         Volatile.Write(ref _nextWarning, Environment.TickCount64 + WarningIntervalMillis);
-        object id = attempt.Occurrence.JobId ?? (object)attempt.Item.Id;
-        instance.Logger.LogWarning("The job {Job} with the id {JobId} {What}. {Reason}", job.Name, id, what, cause.Message);
+        instance.Logger.LogWarning("The job {Job} with the id {JobId} {What}. {Reason}", job.Name, LoggedIdOf(attempt), what, reason);
     }
+
+    private static object LoggedIdOf(Attempt attempt) => attempt.Occurrence.JobId ?? (object)attempt.Item.Id;
 
     private async Task<Start> StartAsync(Attempt attempt, CancellationToken waiting, CancellationToken held)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(waiting, held);
         try
         {
-            var start = Start.NeedsIsolation;
-            while (start == Start.NeedsIsolation)
-            {
-                await attempt.EnterAsync(instance.Gate, either.Token).ConfigureAwait(false);
-                byte[] mark = await CreateMarkAsync(held).ConfigureAwait(false);
-                start = await instance
-                    .Store.Client.TransactAsync((transaction, token) => TryStartAsync(transaction, attempt, mark, token), held)
-                    .ConfigureAwait(false);
-            }
-            return start;
+            await attempt.Admission.EnterAsync(either.Token).ConfigureAwait(false);
+            if (await TryStartAsync(attempt, held).ConfigureAwait(false) is not Start.NeedsIsolation and var start)
+                return start;
+            await IsolateAsync(attempt, either.Token).ConfigureAwait(false);
+            return await TryStartAsync(attempt, held).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
             throw new JobDeferredException(_ => Task.FromException(failure));
         }
+    }
+
+    /// <summary>Suspects take turns, so that they do not interrupt each other again. A last attempt also tries to run alone.</summary>
+    private async Task IsolateAsync(Attempt attempt, CancellationToken token)
+    {
+        if (!await attempt.Admission.TryTakeTurnAsync(s_maxTurnWait, token).ConfigureAwait(false))
+        {
+            Warn("waits for its turn", attempt, "Crashes have interrupted it twice in a row, and another such job is running.");
+            throw new JobDeferredException(static _ => Task.CompletedTask);
+        }
+        if (!attempt.IsLast)
+        {
+            await attempt.Admission.EnterAsync(token).ConfigureAwait(false);
+            return;
+        }
+        await attempt.Admission.CloseAsync(attempt.Closure, time, token).ConfigureAwait(false);
+        instance.Logger.LogWarning(
+            "The job {Job} with the id {JobId} holds back the other jobs of this instance for up to {Seconds} s. "
+                + "Crashes have interrupted it repeatedly, so its last attempt should run alone.",
+            job.Name,
+            LoggedIdOf(attempt),
+            attempt.Closure.TotalSeconds
+        );
+        await attempt.Admission.EnterClosedAsync(token).ConfigureAwait(false);
+    }
+
+    private async Task<Start> TryStartAsync(Attempt attempt, CancellationToken held)
+    {
+        byte[] mark = await CreateMarkAsync(held).ConfigureAwait(false);
+        return await instance
+            .Store.Client.TransactAsync((transaction, token) => TryStartAsync(transaction, attempt, mark, token), held)
+            .ConfigureAwait(false);
     }
 
     private async Task<Start> TryStartAsync(QuorateTransaction transaction, Attempt attempt, byte[] mark, CancellationToken token)
@@ -103,8 +137,8 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
         if (!await exists.ConfigureAwait(false))
             return Start.Gone;
         if (!await hasAttempts.ConfigureAwait(false))
-            return Start.Exhausted;
-        if (attempt.Isolation > attempt.Admission!.Isolation)
+            throw new ItemReturnedException(TimeSpan.Zero); // the queue's count began again after a review, and must catch up
+        if (attempt.IsSuspect && !attempt.Admission.HasTurn)
             return Start.NeedsIsolation;
         attempt.Start(transaction, mark);
         return Start.Started;
@@ -113,7 +147,7 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
     private async Task<Exception?> RunAdmittedAsync(Attempt attempt, CancellationToken held)
     {
         using var ended = new CancellationTokenSource();
-        var sharing = ShareAsync(attempt, attempt.Admission!, ended.Token);
+        var sharing = ShareAsync(attempt, ended.Token);
         try
         {
             return await RunStartedAsync(attempt, held).ConfigureAwait(false);
@@ -125,19 +159,17 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
         }
     }
 
-    /// <summary>Lets other attempts start. A last attempt that is alone by chance first corrects its record.</summary>
-    private async Task ShareAsync(Attempt attempt, AttemptGate.Admission admission, CancellationToken ended)
+    /// <summary>Opens the gate at the end of its closure. The record first shows that the attempt is no longer alone.</summary>
+    private async Task ShareAsync(Attempt attempt, CancellationToken ended)
     {
-        if (admission.Isolation == Isolation.Alone)
-            await TimeLimit.WaitAsync(new TaskCompletionSource().Task, s_maxAlone, ended, time).ConfigureAwait(false);
-        else if (admission.IsAlone && attempt.IsLast)
-        {
-            await TimeLimit.WaitAsync(admission.Wanted.Task, Timeout.InfiniteTimeSpan, ended).ConfigureAwait(false);
-            if (!ended.IsCancellationRequested)
-                await RecordAsync(attempt, attempt.ShareAsync).ConfigureAwait(false);
-        }
-        if (!ended.IsCancellationRequested)
-            admission.Share();
+        if (attempt.Admission.Closure is not { } closure)
+            return;
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(closure, ended);
+        await Task.Delay(Timeout.Infinite, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (ended.IsCancellationRequested)
+            return;
+        await RecordAsync(attempt, attempt.ShareAsync).ConfigureAwait(false);
+        attempt.Admission.Open();
     }
 
     /// <summary>A failure does not change the attempt's outcome. The sweeper ends a completed job, and the next attempt replaces the mark.</summary>
@@ -150,7 +182,7 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
         }
         catch (Exception failure) when (failure is QuorateException or OperationCanceledException)
         {
-            Warn("may count as running for a while, because the record of its attempt was not updated", attempt, failure);
+            Warn("may count as running for a while, because the record of its attempt was not updated", attempt, failure.Message);
         }
     }
 }

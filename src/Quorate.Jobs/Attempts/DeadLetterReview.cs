@@ -13,18 +13,31 @@ internal sealed class DeadLetterReview(JobDefinition job, JobInstance instance)
     /// <summary>The dead letters that were found to be final. One that is retried and then loses its worker has another error.</summary>
     private HashSet<(long Id, int? Error)> _final = [];
     private long _nextReview;
+    private bool _hadUnrecorded;
 
     /// <returns>Whether any dead letter was returned or removed.</returns>
-    public async Task<bool> TryCorrectAsync(CancellationToken stopping)
+    public async Task<bool> TryCorrectAsync(long deadLetters, CancellationToken stopping)
     {
         if (Environment.TickCount64 < _nextReview)
             return false;
+        bool hasUnrecorded = instance.HasUnrecordedAttempts(job);
+        bool trustsRecords = !hasUnrecorded && !_hadUnrecorded; // an instance that has just stopped may have left dead letters
+        bool hasCorrected =
+            deadLetters > 0
+            && (!trustsRecords || instance.IsNewest(job))
+            && await ReviewAsync(trustsRecords, stopping).ConfigureAwait(false);
+        _hadUnrecorded = hasUnrecorded;
+        return hasCorrected;
+    }
+
+    private async Task<bool> ReviewAsync(bool trustsRecords, CancellationToken stopping)
+    {
         var final = new HashSet<(long, int?)>();
         bool hasCorrected = false;
         await foreach (var item in _queue.DeadLetters.ReadAllAsync(stopping).ConfigureAwait(false))
         {
             var key = (item.Id, item.LastError?.GetHashCode(StringComparison.Ordinal));
-            if (_final.Contains(key) || !await TryCorrectAsync(item, stopping).ConfigureAwait(false))
+            if (_final.Contains(key) || !await TryCorrectAsync(item, trustsRecords, stopping).ConfigureAwait(false))
                 final.Add(key);
             else
                 hasCorrected = true;
@@ -33,7 +46,7 @@ internal sealed class DeadLetterReview(JobDefinition job, JobInstance instance)
         return hasCorrected;
     }
 
-    private async Task<bool> TryCorrectAsync(WorkItemInfo<byte[]> item, CancellationToken stopping)
+    private async Task<bool> TryCorrectAsync(WorkItemInfo<byte[]> item, bool trustsRecord, CancellationToken stopping)
     {
         if (JobJson.TryRead<Occurrence>(item.Value) is not { } occurrence)
             return false;
@@ -45,6 +58,11 @@ internal sealed class DeadLetterReview(JobDefinition job, JobInstance instance)
         var entry = instance.Store.AttemptsOf(job, item.Id, occurrence);
         if (AttemptRecord.TryRead(await ReadAsync(entry.Map, entry.Key, stopping).ConfigureAwait(false)) is not { IsExhausted: false })
             return false;
+        if (!trustsRecord)
+        {
+            await entry.Map.WithTimeout(JobStore.CallTimeout).RemoveAsync(entry.Key, stopping).ConfigureAwait(false); // no later review returns it
+            return false;
+        }
         if (await _queue.RetryDeadLetterAsync(item.Id, stopping).ConfigureAwait(false))
             instance.Logger.LogInformation(
                 "Item {Item} of the job {Job} returns to its queue, because a worker stopped before the item had used its attempts.",

@@ -35,7 +35,9 @@ internal sealed class OneOffRunner(JobMonitor monitor, JobInstance instance, Job
     {
         var ticket = ReadTicketAsync(transaction, attempt, cancellationToken);
         var isPaused = transaction.ContainsKeyAsync(_store.Scope.Paused, _store.Name, cancellationToken);
-        await Task.WhenAll(ticket, isPaused).ConfigureAwait(false);
+        var arguments = transaction.GetValueOrDefaultAsync(_store.Arguments, IdOf(attempt), cancellationToken);
+        await Task.WhenAll(ticket, isPaused, arguments).ConfigureAwait(false);
+        attempt.Arguments = await arguments.ConfigureAwait(false);
         if ((attempt.Ticket = await ticket.ConfigureAwait(false)) is null)
             return false;
         return await isPaused.ConfigureAwait(false) ? throw new JobDeferredException(WaitUntilResumedAsync) : true;
@@ -72,7 +74,7 @@ internal sealed class OneOffRunner(JobMonitor monitor, JobInstance instance, Job
     {
         await Task.Delay(s_watchDelay, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await RetryLoop
-            .RunAsync(FollowAsync, failure => Warn("may not notice a request to stop", attempt, failure), ended)
+            .RunAsync(FollowAsync, failure => Warn("may not notice a request to stop", attempt, failure.Message), ended)
             .ConfigureAwait(false);
 
         async Task FollowAsync(CancellationToken token)
@@ -99,17 +101,9 @@ internal sealed class OneOffRunner(JobMonitor monitor, JobInstance instance, Job
     /// <summary>Leaves unreadable arguments to an instance of another release for a while. After that, they fail the attempt.</summary>
     private async Task<JobCall?> BindAsync(Attempt attempt, CancellationToken held)
     {
-        if (await _store.Arguments.GetValueOrDefaultAsync(IdOf(attempt), held).ConfigureAwait(false) is not { } bytes)
-            return
-                await _store
-                    .Scope.Client.TransactAsync((transaction, token) => ReadTicketAsync(transaction, attempt, token), held)
-                    .ConfigureAwait(false)
-                    is null
-                ? null
-                : (_, _, _) =>
-                    throw new QuorateException(
-                        $"The arguments of the job {IdOf(attempt)} were removed from the map {_store.Arguments.Name}."
-                    );
+        if (attempt.Arguments is not { } bytes)
+            return (_, _, _) =>
+                throw new QuorateException($"The arguments of the job {IdOf(attempt)} were removed from the map {_store.Arguments.Name}.");
         try
         {
             var (call, change) = monitor.Job.OneOff!.Bind(_store.Scope.Arguments, bytes, attempt.Ticket!);
@@ -119,8 +113,8 @@ internal sealed class OneOffRunner(JobMonitor monitor, JobInstance instance, Job
         {
             if (clock.Now - attempt.Ticket!.UnreadableSince >= s_maxUnreadable)
                 return (_, _, _) => Task.FromException(unreadable);
+            Warn("is postponed, so that an instance of another release can run it", attempt, unreadable.Message);
             await PostponeAsync(attempt, unreadable.Message, held).ConfigureAwait(false);
-            Warn("is postponed, so that an instance of another release can run it", attempt, unreadable);
             return null;
         }
     }
@@ -147,7 +141,20 @@ internal sealed class OneOffRunner(JobMonitor monitor, JobInstance instance, Job
         return false;
     }
 
-    private Task PostponeAsync(Attempt attempt, string reason, CancellationToken held) =>
+    /// <summary>A full memory budget refuses the move. The item then waits in its queue, so that it does not block the items behind it.</summary>
+    private async Task PostponeAsync(Attempt attempt, string reason, CancellationToken held)
+    {
+        try
+        {
+            await MoveToIndexAsync(attempt, reason, held).ConfigureAwait(false);
+        }
+        catch (QuorateUnavailableException refusal) when (refusal.IsFull)
+        {
+            throw new ItemReturnedException(s_minPostponement);
+        }
+    }
+
+    private Task MoveToIndexAsync(Attempt attempt, string reason, CancellationToken held) =>
         _store.Scope.Client.TransactAsync(
             async (transaction, token) =>
             {

@@ -50,7 +50,7 @@ public sealed class CrashTests : IAsyncLifetime
         Assert.Equal([1, 1], (await Jobs.ListAsync()).Single(static job => !job.IsOneOff).RecentRuns.Select(static run => run.Attempt));
     }
 
-    [Theory, InlineData(1, 2), FullData(3, 3)]
+    [Theory, InlineData(1, 3), FullData(4, 4)]
     public async Task A_job_that_kills_its_process_becomes_the_only_dead_letter(int maxAttempts, int kills)
     {
         string[] good = ["a", "b", "c", "d", "e"];
@@ -63,19 +63,7 @@ public sealed class CrashTests : IAsyncLifetime
             "poison",
             (await _client.GetMap<string, Letter>((await Jobs.ListAsync())[0].ArgumentsMapName!).ReadAllAsync().SingleAsync()).Value.To
         );
-        Assert.All(good, to => Assert.InRange(Count($"began {to}"), 1, 2));
-    }
-
-    [Fact]
-    public async Task A_job_that_kills_its_process_while_no_other_runs_gets_no_further_attempt()
-    {
-        await EnqueueAsync(["poison"]);
-        await RestartUntilAsync(1, static job => job.DeadLetters == 1, static () => true);
-
-        await EnqueueAsync(["later"]);
-
-        await RestartUntilAsync(1, static job => job is { Pending: 0, DeadLetters: 1 }, () => HasFinished("later"));
-        Assert.Equal(1, Count("began poison"));
+        Assert.All(good, to => Assert.InRange(Count($"began {to}"), 1, 3));
     }
 
     private TestApplication Start(params string[] settings)

@@ -95,4 +95,28 @@ public sealed class RunTests : JobHost
         Assert.Null((await WaitForAsync(static job => job.Pending == 0)).LastFailure);
         Assert.Equal([(Runs[0].Id, 1), (Runs[0].Id, attempt)], Runs.Select(static run => (run.Id, run.Attempt)));
     }
+
+    /// <summary>Release 0.4.0 takes and fails an occurrence without recording the attempt.</summary>
+    [Fact]
+    public async Task An_occurrence_that_failed_in_an_earlier_release_stays_a_dead_letter()
+    {
+        await StoreEarlierScheduleAsync("@never", Start);
+        await Client
+            .GetMap<long, byte[]>("jobs:instances")
+            .SetAsync(long.MaxValue, [.. """{"jobs":{"Report":{"expression":"@never","timeZone":"UTC"}}}"""u8]);
+        var queue = Client.GetWorkQueue<byte[]>("jobs:Report", new() { MaxAttempts = 2 });
+        Assert.True(await Jobs.TriggerAsync("Report"));
+        for (int i = 0; i < 2; i++)
+            await (await queue.TakeAsync()).RetryAsync(TimeSpan.Zero);
+        var records = Client.GetMap<string, byte[]>("jobs:attempts:use-reserve");
+
+        var host = await StartAsync("@never", static o => o.MaxAttempts = 2);
+        await Wait.UntilAsync(() => Log.Contains("has dead letters"));
+        await Client.GetMap<long, byte[]>("jobs:instances").RemoveAsync(long.MaxValue);
+
+        await Wait.UntilAsync(async () => await records.CountAsync() == 0);
+        await host.StopAsync();
+        Assert.Empty(Runs);
+        Assert.Equal(1, await queue.DeadLetters.CountAsync());
+    }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Orleans.Storage;
 using Quorate.Integrations.Tests.Silos;
 
@@ -85,4 +86,19 @@ internal sealed class ParcelCounter(QuorateStateMachine<Shelf> shelf) : IQuorate
 {
     public Task RunAsync(Parcel arguments, QuorateJobContext context, CancellationToken cancellationToken) =>
         shelf.ExecuteAsync(new Put(0, []), cancellationToken);
+}
+
+[QuorateJobName("Note")]
+internal sealed record Note(int Number) : IQuorateJobArguments;
+
+[QuorateJobName("Note")]
+internal sealed record OldNote(int Id) : IQuorateJobArguments;
+
+internal sealed class NoteReader(ConcurrentBag<Note> read) : IQuorateJob<Note>
+{
+    public Task RunAsync(Note arguments, QuorateJobContext context, CancellationToken cancellationToken)
+    {
+        read.Add(arguments);
+        return Task.CompletedTask;
+    }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -5,7 +6,7 @@ namespace Quorate.Integrations.Tests.Memory;
 
 /// <summary>
 /// Fills the budget with one kind of data, on top of a drawn amount of others. At 100%, every write that adds data must be refused, and
-/// every consumer must run. Below 100%, a small state machine must run for longer than its log would fit, and so must its jobs.
+/// every consumer must run, even a new worker. Below 100%, a small state machine must run for longer than its log would fit, and so must its jobs.
 /// </summary>
 public sealed class FullMemorySearch : IAsyncLifetime
 {
@@ -46,6 +47,8 @@ public sealed class FullMemorySearch : IAsyncLifetime
             for (int left = _random.Next(1, 6); left > 0; left--)
                 Assert.True(await TryAddAsync(kind, _random.Next(1, 10_000)));
 
+        int notes = await EnqueueNotesAsync();
+
         int size = _random.Next(50_000, 150_000);
         while (await TryAddAsync(filler, size))
             Assert.InRange(_counts[filler].Added, 0, 2 * Budget / size);
@@ -53,7 +56,7 @@ public sealed class FullMemorySearch : IAsyncLifetime
         if (_kinds[filler].IsBulk)
             Assert.True(await TryAddAsync("map", 100), $"the {filler} left no memory for other data");
         else
-            await CheckFullBudgetAsync(filler, size, small);
+            await CheckFullBudgetAsync(filler, size, small, () => RunNotesAsync(notes, isStrict: seed % 2 == 0));
         await RunJobsAsync(small);
         await RunMachineAsync(small);
     }
@@ -63,15 +66,41 @@ public sealed class FullMemorySearch : IAsyncLifetime
         Consumers_and_a_small_machine_run_when_one_kind_of_data_has_filled_the_budget(filler, seed);
 
     /// <summary>Ends with a usage between 80% and 100%.</summary>
-    private async Task CheckFullBudgetAsync(string filler, int size, QuorateStateMachine<Shelf> small)
+    private async Task CheckFullBudgetAsync(string filler, int size, QuorateStateMachine<Shelf> small, Func<Task> runWorker)
     {
         foreach (string kind in Kinds.Where(static kind => !kind.Contains("machine")))
             Assert.False(await TryAddAsync(kind, 100), $"a full budget accepted a write to the {kind}");
         Assert.True((await Assert.ThrowsAsync<QuorateUnavailableException>(() => small.ExecuteAsync(new Put(0, [])))).IsFull);
+        await runWorker();
         foreach (string kind in Kinds.Where(kind => _kinds[kind].Consume is not null))
             await ConsumeAsync(kind);
         for (int left = 5 + _random.Next(Budget / 16, Budget / 8) / size; left > 0; left--)
             await ConsumeAsync(filler);
+    }
+
+    /// <summary>Enqueues more jobs that must wait than a worker runs at a time, and behind them a drawn number of correct ones.</summary>
+    private async Task<int> EnqueueNotesAsync()
+    {
+        var jobs = new QuorateJobs(_client).InScope("notes");
+        for (int left = _random.Next(9, 13); left > 0; left--)
+            await jobs.EnqueueAsync(new OldNote(left));
+        int count = _random.Next(1, 6);
+        for (int i = 0; i < count; i++)
+            await jobs.EnqueueAsync(new Note(i));
+        return count;
+    }
+
+    private async Task RunNotesAsync(int count, bool isStrict)
+    {
+        await using var client = _cluster.Connect(o => o.Strict = isStrict ? QuorateStrictLevel.V0_5 : QuorateStrictLevel.None);
+        var read = new ConcurrentBag<Note>();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton(client).AddSingleton(read).AddQuorateJobScope("notes").AddQuorateJob<NoteReader, Note>();
+        using var host = builder.Build();
+        await host.StartAsync();
+        await Wait.UntilAsync(() => read.Count >= count, "a worker that starts with a full budget runs the correct jobs");
+        await host.StopAsync();
+        Assert.Equal(Enumerable.Range(0, count), read.Select(static note => note.Number).Order());
     }
 
     private async Task RunJobsAsync(QuorateStateMachine<Shelf> small)

@@ -36,7 +36,9 @@ internal sealed class JobApi(MemberClient member, Uploads uploads, DataRequestRu
     private static async Task<bool> ReplaceAsync(HttpContext context, QuorateJobs jobs, string id)
     {
         byte[]? arguments = await RequestBody.ReadAsync(context, MapApi.MaxBodyBytes).ConfigureAwait(false) is [_, ..] body ? body : null;
-        TimeSpan? delay = context.Request.Query.TryGetValue("delay", out var text) ? QueryDurations.Parse("delay", text.ToString()) : null;
+        TimeSpan? delay = context.Request.Query.TryGetValue("delay", out var text)
+            ? QueryDurations.Parse("delay", text.ToString(), allowsZero: true)
+            : null;
         return CheckReplacement(arguments, delay) is { } invalid
             ? throw new FormatException(invalid)
             : await jobs.EditAsync(id, arguments, delay).ConfigureAwait(false);

@@ -20,15 +20,15 @@ internal sealed class TypeDraft
     private readonly List<Member> _after;
     private readonly (string Type, string Value, string Path)? _holder;
 
-    public TypeDraft(int seed, MemberKind[] kinds)
+    public TypeDraft(int seed, MemberKind[] kinds, (MemberKind From, MemberKind To)? retyping = null)
     {
         (Seed, _random) = (seed, new(seed));
-        Change = (Change)(seed % Enum.GetValues<Change>().Length);
+        Change = retyping is null ? (Change)(seed % Enum.GetValues<Change>().Length) : Change.Retype;
         IsRecord = Change != Change.AddView && _random.Next(2) == 0;
         _holder = _random.Next(2) == 0 ? null : Draw(s_holders);
         _before = [.. s_names.Take(_random.Next(2, 5)).Select(name => new Member(name, Draw(kinds), _random.Next(1, 100)))];
         int index = _random.Next(_before.Count);
-        (Old, New) = DrawChange(_before[index]);
+        (Old, New) = DrawChange(_before[index], retyping);
         _before[index] = Old ?? _before[index];
         _after = [.. _before.Select(member => member == Old && Change != Change.AddView ? New : member).OfType<Member>()];
         if (Change is Change.AddOptional or Change.AddRequired or Change.AddView)
@@ -78,9 +78,9 @@ internal sealed class TypeDraft
 
     private T Draw<T>(T[] choices) => choices[_random.Next(choices.Length)];
 
-    private (Member? Old, Member? New) DrawChange(Member drawn)
+    private (Member? Old, Member? New) DrawChange(Member drawn, (MemberKind, MemberKind)? retyping)
     {
-        var (from, to) = Draw(MemberKind.Retypings);
+        var (from, to) = retyping ?? Draw(MemberKind.Retypings);
         return Change switch
         {
             Change.AddOptional => (null, new("Added", MemberKind.Number, 7)),

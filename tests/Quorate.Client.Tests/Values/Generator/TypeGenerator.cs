@@ -47,9 +47,16 @@ internal static class TypeGenerator
     /// <param name="kinds">The kinds of members to draw from, such as <see cref="MemberKind.PlainData"/>.</param>
     /// <param name="rootInterface">An interface without members that each root type implements.</param>
     /// <param name="declarations">Further types for each release's namespace. They can use <c>Value</c>, and <c>RELEASE</c> for 1 or 2.</param>
-    public static List<TypeChange> Generate(int seeds, MemberKind[] kinds, string rootInterface = "", string declarations = "")
+    /// <param name="retypings">If specified, the seeds make these changes in turn, and no others.</param>
+    public static List<TypeChange> Generate(
+        int seeds,
+        MemberKind[] kinds,
+        string rootInterface = "",
+        string declarations = "",
+        (MemberKind From, MemberKind To)[]? retypings = null
+    )
     {
-        var drafts = Enumerable.Range(0, seeds).Select(seed => new TypeDraft(seed, kinds)).ToList();
+        var drafts = Enumerable.Range(0, seeds).Select(seed => new TypeDraft(seed, kinds, retypings?[seed % retypings.Length])).ToList();
         var assembly = Compile([Common, .. drafts.SelectMany(draft => new[] { SourceOf(draft, false), SourceOf(draft, true) })]);
         return drafts.ConvertAll(draft => new TypeChange(draft, RootOf(draft, false), RootOf(draft, true)));
 

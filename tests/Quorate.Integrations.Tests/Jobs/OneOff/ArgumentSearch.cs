@@ -21,6 +21,13 @@ public sealed class ArgumentSearch : JobHost
     public Task An_object_arrives_or_is_reported() =>
         SearchAsync((int)Amounts.Seeds(90, 1800), [.. MemberKind.Objects.SelectMany(static kind => new[] { kind, MemberKind.Number })]);
 
+    [Fact]
+    public Task A_change_inside_a_member_is_reported_unless_it_is_harmless()
+    {
+        (MemberKind, MemberKind)[] all = [.. Redefinitions.Renames, .. Redefinitions.Changes, .. Redefinitions.Harmless];
+        return SearchAsync((int)Amounts.Seeds(1, 20) * all.Length, MemberKind.PlainData, all);
+    }
+
     private static void Judge(TypeChange change, bool isStrict, string? seen, string reports)
     {
         var draft = change.Draft;
@@ -34,32 +41,32 @@ public sealed class ArgumentSearch : JobHost
             ? []
             : [.. new[] { draft.Old?.Name, draft.New?.Name }.OfType<string>()];
         bool hasValue = draft.Old?.Kind.Type.EndsWith('?') == false;
+        var kinds = (draft.Old?.Kind, draft.New?.Kind);
+        bool isRename = (draft.Change == Change.Rename && hasValue) || Redefinitions.Renames.Any(one => one == kinds);
         bool hasNewMeaning =
-            draft.Change is Change.AddRequired or Change.InsertEnumValue || (draft.Change is Change.Remove or Change.Rename && hasValue);
+            isRename || draft.Change is Change.AddRequired or Change.InsertEnumValue || (draft.Change == Change.Remove && hasValue);
         if (reports is "")
         {
             Assert.Equal(change.Expected, seen);
             Assert.False(hasNewMeaning, "The change was not reported.");
             return;
         }
+        Assert.False(Redefinitions.Harmless.Any(one => one == kinds), $"A harmless change was reported: {reports}");
         Assert.True(
             objects.Concat(changed).Any(name => reports.Contains(name, StringComparison.OrdinalIgnoreCase)),
             $"The report names no cause: {reports}"
         );
-        Assert.True(
-            seen is null || !(isStrict || (draft.Change == Change.Rename && hasValue)),
-            $"The job ran with [{seen}] despite: {reports}"
-        );
+        Assert.True(seen is null || !(isStrict || isRename), $"The job ran with [{seen}] despite: {reports}");
         if (objects is [] && !isStrict && draft.Change is not (Change.Rename or Change.Retype))
             Assert.NotNull(seen);
     }
 
-    private async Task SearchAsync(int seeds, MemberKind[] kinds)
+    private async Task SearchAsync(int seeds, MemberKind[] kinds, (MemberKind, MemberKind)[]? retypings = null)
     {
         var failures = new ConcurrentBag<string>();
         var run = ((Delegate)RunAsync<Letter, Letter>).Method.GetGenericMethodDefinition();
         var cases = TypeGenerator
-            .Generate(seeds, kinds, declarations: Job)
+            .Generate(seeds, kinds, declarations: Job, retypings: retypings)
             .SelectMany(static _ => Enum.GetValues<QuorateStrictLevel>(), static (change, level) => (change, level))
             .ToList();
         await Parallel.ForEachAsync(cases, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (one, _) =>

@@ -106,6 +106,17 @@ public sealed class ArgumentTests : JobHost
         Assert.Equal(storesNames, !_received.IsEmpty);
     }
 
+    /// <summary>The items are compared with their copies one by one, so a search through all copies would not end in time.</summary>
+    [Fact, Trait("Tier", "Slow")]
+    public async Task A_large_unordered_collection_is_checked_without_comparing_all_pairs()
+    {
+        var jobs = (await StartWorkerAsync<Counts>(QuorateStrictLevel.V0_5)).Services.GetRequiredService<QuorateJobs>();
+        var keys = Enumerable.Range(0, 20_000).ToList();
+        var counts = new Counts(new(keys.ToDictionary(static i => $"{i}")), [.. keys.Select(static i => new Card { Digits = i })]);
+
+        await Task.Run(() => jobs.EnqueueAsync(counts, TimeSpan.FromHours(1))).WaitAsync(Wait.Timeout);
+    }
+
     private Task<IHost> StartWorkerAsync<T>(QuorateStrictLevel level = default, JsonSerializerOptions? json = null)
         where T : IQuorateJobArguments =>
         StartHostAsync(builder =>
@@ -149,6 +160,8 @@ public sealed class ArgumentTests : JobHost
         public override string ToString() => $"{_value}";
     }
 
+    private sealed record Counts(ConcurrentDictionary<string, int> ByName, ImmutableHashSet<Card> Cards) : IQuorateJobArguments;
+
     private sealed record Ship(Id Order) : IQuorateJobArguments;
 
     [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind"), JsonDerivedType(typeof(Card), "card"), JsonDerivedType(typeof(Cash), "cash")]
@@ -180,6 +193,7 @@ public sealed class ArgumentTests : JobHost
         public ConcurrentDictionary<string, int> Counts { get; init; } = new(Enumerable.Range(0, 99).ToDictionary(static i => $"{i}"));
         public List<Payment> Payments { get; } = [new Card(), new Cash()];
         public JsonElement Raw { get; init; } = JsonElement.Parse("""{"a":[1]}""");
+        public JsonNode Node { get; init; } = JsonValue.Create(3);
         public string Label => _label ??= $"{Days}";
         public Guid Random => Zero == 0 ? Guid.NewGuid() : Guid.Empty;
 

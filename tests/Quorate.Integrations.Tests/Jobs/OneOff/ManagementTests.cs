@@ -96,28 +96,6 @@ public sealed class ManagementTests : LetterHost
         Assert.True(await Queue.DeadLetters.ReadAllAsync().SingleAsync() is { Attempts: 3, LastError: "System.IO.IOException: no paper" });
     }
 
-    [Fact, Trait("Tier", "Slow")]
-    public async Task Last_attempts_that_were_interrupted_together_are_repeated_alone_for_at_most_five_minutes()
-    {
-        var end = new TaskCompletionSource();
-        Work = (_, token) => end.Task.WaitAsync(token);
-        var host = await StartSenderAsync(static o => o.MaxAttempts = 1);
-        await Task.WhenAll(Jobs.EnqueueAsync(Ada), Jobs.EnqueueAsync(Bob));
-        await Wait.UntilAsync(() => Sent.Length == 2);
-        Work = (_, token) => Sent.Length == 4 ? end.Task.WaitAsync(token) : Task.CompletedTask;
-
-        await QuorateInMemory.ExpireSessionAsync(host.Services.GetRequiredService<QuorateClient>());
-        await Wait.UntilAsync(() => Sent.Length == 4);
-        string later = await Jobs.EnqueueAsync(new Letter("later"));
-        await Wait.UntilAsync(async () => await Queue.ReadAllAsync().CountAsync(static item => item.State == WorkItemState.Taken) == 2);
-        Assert.Equal(QuorateJobState.Queued, (await Jobs.GetStatusAsync(later))!.State);
-        Clock.Advance(TimeSpan.FromMinutes(5));
-
-        await Wait.UntilAsync(() => Sent.Length == 5);
-        end.SetResult();
-        await WaitUntilNothingIsLeftAsync();
-    }
-
     [Theory, InlineData("jobs.md"), InlineData("one-off-jobs.md")]
     public async Task The_retries_of_the_guides_outlast_an_outage_of_eleven_hours(string guide)
     {

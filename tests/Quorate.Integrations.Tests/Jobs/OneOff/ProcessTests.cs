@@ -212,6 +212,8 @@ public sealed class ProcessTests : LetterHost
 
         Assert.Equal((400, 400), (await PostAsync("b%2F1/replace?"), await PostAsync("b%2F1/replace?", "5")));
         Assert.Equal((204, 204), (await PostAsync("b%2F1/replace?", """{"to":"eve"}"""), await PostAsync("b%2F1/replace?delay=1h&")));
+        Assert.Equal((204, 400), (await PostAsync("a/replace?delay=0s&"), await PostAsync("a/replace?delay=-1s&")));
+        Assert.Equal(QuorateJobState.Queued, (await jobs.GetStatusAsync("a"))!.State);
         Assert.Equal((204, 404), (await PostAsync("a/stop?"), await PostAsync("a/stop?")));
         Assert.Equal("eve", (await client.GetMap<string, Letter>((await jobs.ListAsync())[0].ArgumentsMapName!).GetAsync("b/1"))!.Value.To);
 
