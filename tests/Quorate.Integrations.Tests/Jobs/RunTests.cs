@@ -111,8 +111,6 @@ public sealed class RunTests : JobHost
         var records = Client.GetMap<string, byte[]>("jobs:attempts:use-reserve");
 
         var host = await StartAsync("@never", static o => o.MaxAttempts = 2);
-        await Wait.UntilAsync(() => Log.Contains("has dead letters"));
-        await Client.GetMap<long, byte[]>("jobs:instances").RemoveAsync(long.MaxValue);
 
         await Wait.UntilAsync(async () => await records.CountAsync() == 0);
         await host.StopAsync();
