@@ -31,7 +31,13 @@ static WebApplication BuildOrders(WebApplicationBuilder builder)
 static WebApplication BuildGateway(WebApplicationBuilder builder)
 {
     builder.Services.AddServiceDiscovery().AddQuorateServiceEndpointProvider();
-    builder.Services.AddHttpClient("orders", http => http.BaseAddress = new("http://orders")).AddStandardResilienceHandler();
+    builder
+        .Services.AddHttpClient("orders", http => http.BaseAddress = new("http://orders"))
+        .AddStandardResilienceHandler(o =>
+        {
+            o.CircuitBreaker.FailureRatio = 0.6; // one sick instance must not open the circuit for the whole service
+            o.CircuitBreaker.MinimumThroughput = 1000;
+        });
 
     var route = new RouteConfig
     {

@@ -21,7 +21,20 @@ internal sealed class DiscoveryTelemetry
         _log = new(services);
     }
 
-    public void CountAttempt(string url, bool hasFailed) => _attempts.Add(1, UrlTag(url), OutcomeTag(hasFailed ? "failed" : "succeeded"));
+    public void CountAttempt(string url, Outcome outcome) =>
+        _attempts.Add(
+            1,
+            UrlTag(url),
+            OutcomeTag(
+                outcome switch
+                {
+                    Outcome.Succeeded => "succeeded",
+                    Outcome.Failed => "failed",
+                    Outcome.Declined => "declined",
+                    _ => "canceled",
+                }
+            )
+        );
 
     public void CountProbe(ProbeResult result) =>
         _probes.Add(

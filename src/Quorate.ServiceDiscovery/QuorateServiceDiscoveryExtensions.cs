@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -92,12 +93,17 @@ public static class QuorateServiceDiscoveryExtensions
         var wrapped = services.Last(static one =>
             !one.IsKeyedService && one.ServiceType == typeof(IServiceDiscoveryHttpMessageHandlerFactory)
         );
+        services.AddHttpContextAccessor();
         services.AddSingleton(provider =>
         {
             object framework = wrapped.ImplementationInstance
                 ?? wrapped.ImplementationFactory?.Invoke(provider)
                 ?? ActivatorUtilities.CreateInstance(provider, wrapped.ImplementationType!);
-            return new FailoverFilter((IServiceDiscoveryHttpMessageHandlerFactory)framework, provider.GetRequiredService<ServiceRoutes>());
+            return new FailoverFilter(
+                (IServiceDiscoveryHttpMessageHandlerFactory)framework,
+                provider.GetRequiredService<ServiceRoutes>(),
+                provider.GetRequiredService<IHttpContextAccessor>()
+            );
         });
         services.AddSingleton<IHttpMessageHandlerBuilderFilter>(static provider => provider.GetRequiredService<FailoverFilter>());
         services.AddSingleton<IServiceDiscoveryHttpMessageHandlerFactory>(static provider => provider.GetRequiredService<FailoverFilter>());

@@ -1,35 +1,8 @@
-using System.Numerics;
-
 namespace Quorate.ServiceDiscovery;
 
-/// <summary>What a caller has observed at one address.</summary>
-internal sealed class EndpointHistory(Uri address)
-{
-    public Uri Address => address;
-
-    /// <summary>Gets or sets the number of attempts that are waiting for a response.</summary>
-    public int Pending { get; set; }
-
-    public long LastTurn { get; set; }
-
-    /// <summary>Gets or sets the last 64 outcomes. The lowest bit is the latest, and 1 is a failure.</summary>
-    public ulong Outcomes { get; set; }
-
-    public int Failures => BitOperations.PopCount(Outcomes);
-
-    public int FailuresInARow => BitOperations.TrailingZeroCount(~Outcomes);
-
-    /// <summary>Gets or sets whether the address has failed far more often than the others, and has not succeeded since.</summary>
-    public bool IsOutlier { get; set; }
-
-    public int Ejections { get; set; }
-
-    public TimeSpan EjectedUntil { get; set; }
-}
-
 /// <summary>
-/// Chooses an address for each attempt, with Envoy's least-request balancing, outlier detection and panic threshold. It does no I/O, and
-/// is not thread-safe.
+/// Chooses an address for each attempt, with round robin and with Envoy's outlier detection and panic threshold. It does no I/O, and is not
+/// thread-safe.
 /// </summary>
 internal sealed class EndpointBalancer(TimeProvider time)
 {
@@ -38,6 +11,8 @@ internal sealed class EndpointBalancer(TimeProvider time)
     private const int MaxEjections = 10;
 
     private static readonly TimeSpan s_baseEjection = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_minTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan[] s_pauses = [TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(60)];
 
     private readonly long _created = time.GetTimestamp();
     private Dictionary<Uri, EndpointHistory> _known = [];
@@ -48,6 +23,8 @@ internal sealed class EndpointBalancer(TimeProvider time)
 
     private TimeSpan Now => time.GetElapsedTime(_created);
 
+    private bool IsInPanic => _candidates.Count(static one => one.IsOutlier) > _candidates.Length / 2;
+
     /// <summary>Sets the addresses to choose from. The other known ones keep their history, because a health check may flap.</summary>
     public void Update(IEnumerable<Uri> known, Uri[] candidates)
     {
@@ -56,14 +33,14 @@ internal sealed class EndpointBalancer(TimeProvider time)
         ApplyPanicThreshold();
     }
 
-    /// <summary>Returns the candidates that are not ejected.</summary>
+    /// <summary>Returns the candidates that are neither ejected nor on trial.</summary>
     public EndpointHistory[] Usable()
     {
         var now = Now;
-        return Array.FindAll(_candidates, one => one.EjectedUntil <= now);
+        return Array.FindAll(_candidates, one => one.EjectedUntil <= now && one.OnTrialUntil <= now);
     }
 
-    /// <summary>Takes turns among the least busy addresses. One that hangs thus loses its share long before the first timeout.</summary>
+    /// <summary>Takes turns. An address that lags pauses between its turns, so one that hangs loses its share before any timeout.</summary>
     /// <param name="tried">The addresses of the request's earlier attempts, in their order.</param>
     public Uri? Choose(Uri[] tried)
     {
@@ -72,28 +49,48 @@ internal sealed class EndpointBalancer(TimeProvider time)
             return null;
         if (tried is [.., var previous])
             choices = Prefer(Prefer(choices, one => one.Address != previous), one => !tried.Contains(one.Address));
-        // An address that fails quickly is never busy, so it must not attract the others' share.
-        int least = Prefer(choices, static one => one.FailuresInARow < ExcessInARow).Min(static one => one.Pending);
-        var chosen = choices.Where(one => one.Pending <= least).MinBy(static one => one.LastTurn)!;
+        var (now, lagLimit) = (Now, LagLimit());
+        var chosen = Prefer(choices, one => one.Unanswered <= lagLimit || one.PausedUntil <= now).MinBy(static one => one.LastTurn)!;
         chosen.LastTurn = ++_turn;
+        if (chosen.Unanswered > lagLimit && chosen.PausedUntil <= now)
+            chosen.Pauses = Math.Min(chosen.Pauses + 1, s_pauses.Length - 1);
+        chosen.PausedUntil = now + s_pauses[chosen.Pauses];
+        ReserveTrial(chosen); // other requests may choose before this one begins
         return chosen.Address;
     }
 
-    /// <summary>Starts an attempt. Returns null if the address is unknown.</summary>
-    public EndpointHistory? Begin(Uri address)
+    /// <summary>Starts an attempt, whose address YARP may have chosen. Returns null if the address is unknown.</summary>
+    public Attempt? Begin(Uri address)
     {
-        if (_known.TryGetValue(address, out var endpoint))
-            endpoint.Pending++;
-        return endpoint;
+        if (!_known.TryGetValue(address, out var endpoint))
+            return null;
+        ReserveTrial(endpoint);
+        return new(endpoint, ++endpoint.Attempts, Now);
     }
 
+    /// <summary>Determines whether a canceled attempt has met a hang. The caller's own timeout looks like any other cancellation.</summary>
+    public bool HasTimedOut(Attempt attempt) =>
+        Now - attempt.Start >= s_minTimeout && attempt.Number > attempt.Endpoint.LastSuccess && attempt.Endpoint.Unanswered > LagLimit();
+
     /// <summary>Ends an attempt. Returns the duration of the ejection that it has caused, if any.</summary>
-    public TimeSpan? End(EndpointHistory endpoint, bool hasFailed)
+    public TimeSpan? End(Attempt attempt, Outcome outcome)
+    {
+        var endpoint = attempt.Endpoint;
+        if (attempt.Start < endpoint.EjectedUntil || _known.GetValueOrDefault(endpoint.Address) != endpoint)
+            return null; // the attempt began before the end of an ejection, or before a removal
+        endpoint.OnTrialUntil = TimeSpan.Zero;
+        if (outcome is Outcome.Declined or Outcome.Canceled)
+            return null;
+        if (outcome == Outcome.Succeeded || attempt.Number == endpoint.Attempts)
+            (endpoint.Pauses, endpoint.PausedUntil) = (0, TimeSpan.Zero); // it is not hanging, so outlier detection decides
+        if (outcome == Outcome.Succeeded)
+            endpoint.LastSuccess = Math.Max(endpoint.LastSuccess, attempt.Number);
+        return DetectOutlier(endpoint, outcome == Outcome.Failed);
+    }
+
+    private TimeSpan? DetectOutlier(EndpointHistory endpoint, bool hasFailed)
     {
         var now = Now;
-        endpoint.Pending--;
-        if (endpoint.EjectedUntil > now || _known.GetValueOrDefault(endpoint.Address) != endpoint)
-            return null; // the attempt began before the ejection or the removal
         endpoint.Outcomes = (endpoint.Outcomes << 1) | (hasFailed ? 1UL : 0);
         endpoint.IsOutlier = hasFailed && (endpoint.IsOutlier || FailsMoreThanOthers(endpoint));
         if (!endpoint.IsOutlier)
@@ -103,6 +100,20 @@ internal sealed class EndpointBalancer(TimeProvider time)
         endpoint.EjectedUntil = now + (s_baseEjection * endpoint.Ejections);
         ApplyPanicThreshold();
         return endpoint.EjectedUntil > now ? endpoint.EjectedUntil - now : null;
+    }
+
+    /// <summary>Returns how many attempts may be unanswered before an address lags. With the median, at most half of them can lag.</summary>
+    private int LagLimit()
+    {
+        int median = _candidates.Select(static one => one.Unanswered).Order().ElementAtOrDefault((_candidates.Length - 1) / 2);
+        return (median * 3 / 2) + 1;
+    }
+
+    /// <summary>Keeps further attempts from an outlier. The wait is limited, because the trial may be a long poll, or never begin.</summary>
+    private void ReserveTrial(EndpointHistory endpoint)
+    {
+        if (endpoint.IsOutlier && !IsInPanic)
+            endpoint.OnTrialUntil = Now + s_baseEjection;
     }
 
     /// <summary>Compares with the other addresses, because a bad request or a shared database causes failures at all of them.</summary>
@@ -115,10 +126,10 @@ internal sealed class EndpointBalancer(TimeProvider time)
     /// <summary>Ends all ejections if most candidates are failing, because the rest may not withstand the whole load.</summary>
     private void ApplyPanicThreshold()
     {
-        if (_candidates.Count(static one => one.IsOutlier) <= _candidates.Length / 2)
+        if (!IsInPanic)
             return;
         foreach (var endpoint in _candidates)
-            (endpoint.Ejections, endpoint.EjectedUntil) = (0, TimeSpan.Zero);
+            (endpoint.Ejections, endpoint.EjectedUntil, endpoint.OnTrialUntil) = (0, TimeSpan.Zero, TimeSpan.Zero);
     }
 
     private static EndpointHistory[] Prefer(EndpointHistory[] all, Predicate<EndpointHistory> isBetter) =>

@@ -46,6 +46,8 @@ internal sealed class ServiceRoute(ServiceEndpointQuery query, Func<Uri, Service
             Refresh();
     }
 
+    public void MarkAsUsed() => Volatile.Write(ref _lastUse, owner.Time.GetTimestamp());
+
     public void Close() => _changed.Notify();
 
     public Uri? Choose(Uri[] tried)
@@ -57,24 +59,30 @@ internal sealed class ServiceRoute(ServiceEndpointQuery query, Func<Uri, Service
         }
     }
 
-    public EndpointHistory? Begin(Uri address)
+    public Attempt? Begin(Uri address)
     {
-        Volatile.Write(ref _lastUse, owner.Time.GetTimestamp());
+        MarkAsUsed();
         lock (_gate)
-            return _balancer.Begin(address);
+        {
+            var attempt = _balancer.Begin(address);
+            Refresh(); // a trial removes the address from YARP's list
+            return attempt;
+        }
     }
 
-    public void End(EndpointHistory endpoint, bool hasFailed)
+    public void End(Attempt attempt, Outcome outcome)
     {
         TimeSpan? ejection;
         lock (_gate)
         {
-            ejection = _balancer.End(endpoint, hasFailed);
+            if (outcome == Outcome.Canceled && _balancer.HasTimedOut(attempt))
+                outcome = Outcome.Failed;
+            ejection = _balancer.End(attempt, outcome);
             Refresh();
         }
-        owner.Telemetry.CountAttempt(Url, hasFailed);
+        owner.Telemetry.CountAttempt(Url, outcome);
         if (ejection is { } duration)
-            owner.Telemetry.ReportEjection(Url, endpoint.Address, duration);
+            owner.Telemetry.ReportEjection(Url, attempt.Endpoint.Address, duration);
     }
 
     private void Refresh()

@@ -11,6 +11,9 @@ internal sealed class ServiceRoutes
 
     private readonly ConcurrentDictionary<string, ServiceRoute> _routes = new(StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>The closed routes of registered services. A rare caller needs their history to take turns and to eject.</summary>
+    private readonly ConcurrentDictionary<string, ServiceRoute> _closed = new(StringComparer.OrdinalIgnoreCase);
+
     public ServiceRoutes(
         ServiceDirectory directory,
         IOptions<ServiceDiscoveryOptions> options,
@@ -33,12 +36,15 @@ internal sealed class ServiceRoutes
     private IEnumerable<ServiceRoute> All => _routes.Select(static one => one.Value);
 
     public ServiceRoute Open(ServiceEndpointQuery query, Func<Uri, ServiceEndpoint> createEndpoint) =>
-        _routes.GetOrAdd($"{query}", _ => new(query, createEndpoint, this));
+        _routes.GetOrAdd($"{query}", url => Reopen(url) ?? new(query, createEndpoint, this));
 
     public void Close(string url)
     {
-        if (_routes.TryRemove(url, out var route))
-            route.Close();
+        if (!_routes.TryRemove(url, out var route))
+            return;
+        if (route.Addresses.Count > 0)
+            _closed[url] = route;
+        route.Close();
     }
 
     public ServiceRoute? Find(Uri url) => _routes.GetValueOrDefault(url.GetLeftPart(UriPartial.Authority));
@@ -61,5 +67,12 @@ internal sealed class ServiceRoutes
             addresses.UnionWith(route.Addresses);
         }
         return addresses;
+    }
+
+    private ServiceRoute? Reopen(string url)
+    {
+        if (_closed.TryRemove(url, out var route))
+            route.MarkAsUsed();
+        return route;
     }
 }

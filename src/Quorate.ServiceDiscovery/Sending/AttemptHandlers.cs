@@ -40,48 +40,53 @@ internal sealed class FailoverHandler : DelegatingHandler
     }
 }
 
-/// <summary>Reports each attempt to its routes. A cancellation is a failure, because a timeout looks the same from here.</summary>
+/// <summary>Reports each attempt to its routes. An attempt ends with the body of its response.</summary>
 internal sealed class OutcomeHandler(Func<HttpRequestMessage, IEnumerable<ServiceRoute>> routesOf, ServiceDirectory directory)
     : DelegatingHandler
 {
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        List<(ServiceRoute, EndpointHistory)> attempts = [];
+        Action<Outcome>? report = null;
         foreach (var route in routesOf(request))
-            if (!cancellationToken.IsCancellationRequested && route.Begin(request.Address()) is { } endpoint)
-                attempts.Add((route, endpoint));
-        return attempts.Count == 0 ? base.SendAsync(request, cancellationToken) : ObserveAsync(request, attempts, cancellationToken);
+            if (!cancellationToken.IsCancellationRequested && route.Begin(request.Address()) is { } attempt)
+                report += outcome => route.End(attempt, outcome);
+        return report is null ? base.SendAsync(request, cancellationToken) : ObserveAsync(request, report, cancellationToken);
     }
 
-    /// <summary>Matches the statuses that count toward the standard circuit breaker.</summary>
-    private static bool IsFailure(HttpStatusCode status) =>
-        status is >= HttpStatusCode.InternalServerError or HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests;
+    private static Outcome OutcomeOf(HttpStatusCode status) =>
+        status switch
+        {
+            >= HttpStatusCode.InternalServerError => Outcome.Failed,
+            HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests => Outcome.Declined,
+            _ => Outcome.Succeeded,
+        };
 
     private async Task<HttpResponseMessage> ObserveAsync(
         HttpRequestMessage request,
-        List<(ServiceRoute Route, EndpointHistory Endpoint)> attempts,
+        Action<Outcome> report,
         CancellationToken cancellationToken
     )
     {
-        bool hasFailed = true;
+        var address = request.Address();
         try
         {
             var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
-            hasFailed = IsFailure(response.StatusCode);
+            var outcome = OutcomeOf(response.StatusCode);
+            if (outcome == Outcome.Succeeded && ObservedStream.AppliesTo(request, response))
+                await ObservedStream.ApplyAsync(response, report).ConfigureAwait(false);
+            else
+                report(outcome);
             return response;
         }
-        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+        catch (Exception failure)
         {
-            var address = attempts[0].Endpoint.Address;
-            directory.Suspect(address);
+            if (failure is HttpRequestException or OperationCanceledException)
+                directory.Suspect(address);
             if (failure is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError })
                 directory.Report(address, ProbeResult.Unreachable); // more failures before the probe could open a circuit breaker
+            var callersToken = ServiceCall.Of(request)?.CallersToken ?? cancellationToken;
+            report(callersToken.IsCancellationRequested ? Outcome.Canceled : Outcome.Failed);
             throw;
-        }
-        finally
-        {
-            foreach (var (route, endpoint) in attempts)
-                route.End(endpoint, hasFailed);
         }
     }
 }

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.ServiceDiscovery.Http;
 
@@ -8,10 +9,11 @@ namespace Quorate.ServiceDiscovery;
 /// The framework's resolver uses round robin, and cannot be given another policy. A resilience handler that was added after it retries the
 /// resolved address.
 /// </remarks>
-internal sealed class FailoverFilter(IServiceDiscoveryHttpMessageHandlerFactory framework, ServiceRoutes routes)
-    : IHttpMessageHandlerBuilderFilter,
-        IServiceDiscoveryHttpMessageHandlerFactory,
-        IDisposable
+internal sealed class FailoverFilter(
+    IServiceDiscoveryHttpMessageHandlerFactory framework,
+    ServiceRoutes routes,
+    IHttpContextAccessor incoming
+) : IHttpMessageHandlerBuilderFilter, IServiceDiscoveryHttpMessageHandlerFactory, IDisposable
 {
     /// <summary>The name of a type from a package that this one does not depend on.</summary>
     private const string ResilienceHandler = "Microsoft.Extensions.Http.Resilience.ResilienceHandler";
@@ -40,10 +42,10 @@ internal sealed class FailoverFilter(IServiceDiscoveryHttpMessageHandlerFactory 
                 handlers.Add(new ReadAheadHandler(routes.Time));
         };
 
-    /// <summary>Creates the handler of YARP's forwarder. YARP may choose an instance itself, so the address identifies the route.</summary>
+    /// <summary>Creates the handler of YARP's forwarder.</summary>
     public HttpMessageHandler CreateHandler(HttpMessageHandler handler)
     {
-        var outcomes = new OutcomeHandler(request => routes.LeadingTo(request.Address()), routes.Directory) { InnerHandler = handler };
+        var outcomes = new OutcomeHandler(RoutesOfForwarded, routes.Directory) { InnerHandler = handler };
         return new NamingHandler { InnerHandler = framework.CreateHandler(new ChoosingHandler(routes) { InnerHandler = outcomes }) };
     }
 
@@ -52,6 +54,15 @@ internal sealed class FailoverFilter(IServiceDiscoveryHttpMessageHandlerFactory 
         if (_resolver.IsValueCreated)
             _resolver.Value.Dispose();
     }
+
+    /// <summary>
+    /// Finds the routes by the address, because YARP may have chosen it. A request that YARP pins to an instance has none: one user's errors
+    /// would all count against that instance, and its ejection would move the sessions of the other users.
+    /// </summary>
+    private IEnumerable<ServiceRoute> RoutesOfForwarded(HttpRequestMessage request) =>
+        NamingHandler.ServiceOf(request) is null && ProxyAffinity.IsEnabledFor(incoming.HttpContext)
+            ? []
+            : routes.LeadingTo(request.Address());
 
     /// <summary>Chooses the instance right after a resolver, so that the application's later handlers see the final address.</summary>
     private DelegatingHandler[] SurroundResolver(DelegatingHandler handler) =>

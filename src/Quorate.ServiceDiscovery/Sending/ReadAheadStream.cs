@@ -5,12 +5,11 @@ using Quorate.Integrations;
 namespace Quorate.ServiceDiscovery;
 
 /// <summary>A response body whose beginning is read in advance, so that a resilience handler sees a connection that breaks there.</summary>
-internal sealed class ReadAheadStream(HttpContent content, Stream source) : Stream
+internal sealed class ReadAheadStream(HttpContent content, Stream source) : ResponseStream
 {
     private const int MaxBytes = 4 << 20;
 
     private static readonly TimeSpan s_maxDelay = TimeSpan.FromSeconds(1);
-    private static readonly string[] s_streamingTypes = ["event-stream", "grpc", "ndjson", "jsonl", "json-seq", "x-mixed-replace"];
 
     [SuppressMessage("Usage", "CA2213", Justification = "The token source has no timer, and a pending read uses its token.")]
     private readonly CancellationTokenSource _disposed = new();
@@ -23,23 +22,11 @@ internal sealed class ReadAheadStream(HttpContent content, Stream source) : Stre
 
     public override bool CanRead => !_disposed.IsCancellationRequested;
 
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
-
     /// <summary>Determines whether the request is idempotent, and its response has a body that may end within the limits.</summary>
     public static bool AppliesTo(HttpRequestMessage request, HttpResponseMessage response) =>
         request.Method.Method is "GET" or "PUT" or "DELETE" or "OPTIONS" or "TRACE" or "QUERY"
         && response is { StatusCode: not HttpStatusCode.SwitchingProtocols, Content.Headers.ContentLength: null or (> 0 and <= MaxBytes) }
-        && !IsStreaming(response.Content.Headers.ContentType?.MediaType ?? "");
+        && !IsStreaming(response.Content);
 
     /// <summary>Replaces the content of a response, and reads its beginning. A failure disposes of the response.</summary>
     public static async Task ApplyAsync(HttpResponseMessage response, TimeProvider time, CancellationToken cancellationToken)
@@ -48,9 +35,7 @@ internal sealed class ReadAheadStream(HttpContent content, Stream source) : Stre
         {
             var original = response.Content;
             var body = new ReadAheadStream(original, await original.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false));
-            response.Content = new StreamContent(body);
-            foreach (var (name, values) in original.Headers.NonValidated)
-                response.Content.Headers.TryAddWithoutValidation(name, values);
+            body.ReplaceBodyOf(response);
             await body.FillAsync(time, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure)
@@ -80,21 +65,10 @@ internal sealed class ReadAheadStream(HttpContent content, Stream source) : Stre
         return count;
     }
 
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
     public override int Read(byte[] buffer, int offset, int count) =>
         _unread.IsEmpty && _reads.Count == 0
             ? source.Read(buffer, offset, count)
             : ReadAsync(buffer, offset, count, CancellationToken.None).GetAwaiter().GetResult();
-
-    public override void Flush() { }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {
@@ -105,8 +79,6 @@ internal sealed class ReadAheadStream(HttpContent content, Stream source) : Stre
         }
         base.Dispose(disposing);
     }
-
-    private static bool IsStreaming(string type) => s_streamingTypes.Any(part => type.Contains(part, StringComparison.OrdinalIgnoreCase));
 
     private async Task FillAsync(TimeProvider time, CancellationToken cancellationToken)
     {

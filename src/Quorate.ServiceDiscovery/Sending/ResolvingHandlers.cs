@@ -8,7 +8,7 @@ internal sealed class MarkingHandler(ServiceRoutes routes) : DelegatingHandler
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         if (ServiceName.IsIn(request.RequestUri))
-            new ServiceCall(request.RequestUri!, routes).AttachTo(request);
+            new ServiceCall(request.RequestUri!, routes, cancellationToken).AttachTo(request);
         return base.SendAsync(request, cancellationToken);
     }
 }
@@ -24,7 +24,21 @@ internal sealed class NamingHandler : DelegatingHandler
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         request.Options.Set(s_name, request.RequestUri);
-        return base.SendAsync(request, cancellationToken);
+        return ServiceName.IsIn(request.RequestUri) ? ResolveAsync(request, cancellationToken) : base.SendAsync(request, cancellationToken);
+    }
+
+    /// <summary>Restores the Host header for a retry, because the resolver restores only the URL.</summary>
+    private async Task<HttpResponseMessage> ResolveAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        string? host = request.Headers.Host;
+        try
+        {
+            return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            request.Headers.Host = host;
+        }
     }
 }
 

@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Quorate.ServiceDiscovery;
 
 /// <summary>The state of one request for a service. It is mutable, because hedging copies the options before any attempt.</summary>
-internal sealed class ServiceCall(Uri service, ServiceRoutes routes)
+internal sealed class ServiceCall(Uri service, ServiceRoutes routes, CancellationToken callersToken)
 {
     private static readonly HttpRequestOptionsKey<ServiceCall> s_key = new("Quorate.ServiceDiscovery.Call");
 
@@ -11,6 +11,9 @@ internal sealed class ServiceCall(Uri service, ServiceRoutes routes)
 
     /// <summary>Gets the URL that the application requested.</summary>
     public Uri Service => service;
+
+    /// <summary>Gets the application's token. If an attempt is canceled without it, a resilience handler has stopped waiting.</summary>
+    public CancellationToken CallersToken => callersToken;
 
     /// <summary>Gets the route, or null if Quorate does not resolve the URL. A slow attempt can outlast the route's idle time.</summary>
     public ServiceRoute? Route => _route = routes.Find(service) ?? _route;

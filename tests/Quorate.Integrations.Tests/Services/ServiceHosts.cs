@@ -54,7 +54,11 @@ internal sealed class ServiceHosts(string connectionString) : IAsyncDisposable
         StartAsync(static s => s.AddServiceDiscovery().AddQuorateServiceEndpointProvider(), settings);
 
     /// <summary>Starts YARP with one route to the service "orders".</summary>
-    public Task<WebApplication> StartProxyAsync(Action<IServiceCollection> configure, bool resolvesDestinations = true) =>
+    public Task<WebApplication> StartProxyAsync(
+        Action<IServiceCollection> configure,
+        bool resolvesDestinations = true,
+        bool hasAffinity = false
+    ) =>
         StartAsync(s =>
         {
             var route = new RouteConfig
@@ -64,9 +68,20 @@ internal sealed class ServiceHosts(string connectionString) : IAsyncDisposable
                 Match = new() { Path = "/{**path}" },
             };
             var destinations = new Dictionary<string, DestinationConfig> { ["all"] = new() { Address = "http://orders" } };
+            var affinity = new SessionAffinityConfig { Enabled = hasAffinity, AffinityKeyName = "instance" };
             var proxy = s.AddQuorateServiceEndpointProvider()
                 .AddReverseProxy()
-                .LoadFromMemory([route], [new() { ClusterId = "orders", Destinations = destinations }]);
+                .LoadFromMemory(
+                    [route],
+                    [
+                        new()
+                        {
+                            ClusterId = "orders",
+                            Destinations = destinations,
+                            SessionAffinity = affinity,
+                        },
+                    ]
+                );
             if (resolvesDestinations)
                 proxy.AddServiceDiscoveryDestinationResolver();
             configure(s);

@@ -88,10 +88,12 @@ public sealed class SickInstanceTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_instance_that_hangs_receives_no_further_request_before_the_first_timeout()
+    public async Task An_instance_that_hangs_loses_its_share_before_the_first_timeout()
     {
         string[] urls = await StartInstancesAsync(static context => Task.Delay(Timeout.Infinite, context.RequestAborted));
-        var caller = await _hosts.StartCallerAsync();
+        var caller = await _hosts.StartAsync(static s =>
+            s.AddSingleton<TimeProvider>(new FakeTimeProvider()).AddQuorateServiceEndpointProvider()
+        );
         await caller.ExpectAsync(urls);
 
         using var giveUp = new CancellationTokenSource();
@@ -102,13 +104,13 @@ public sealed class SickInstanceTests : IAsyncLifetime, IAsyncDisposable
             await Wait.UntilAsync(() => call.IsCompleted || _sickAttempts > before);
         }
         await giveUp.CancelAsync();
-        Assert.Equal(1, _sickAttempts);
+        Assert.Equal(2, _sickAttempts);
     }
 
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task YARP_avoids_an_instance_that_keeps_failing(bool resolvesDestinations)
+    [Theory, InlineData(true, false), InlineData(false, false), InlineData(true, true)]
+    public async Task YARP_avoids_an_instance_that_keeps_failing(bool resolvesDestinations, bool failsInBody)
     {
-        string[] urls = await StartInstancesAsync(FailAsync);
+        string[] urls = await StartInstancesAsync(failsInBody ? BreakOffAsync : FailAsync);
         var proxy = await _hosts.StartProxyAsync(
             static s => s.AddSingleton<TimeProvider>(new FakeTimeProvider()).AddServiceDiscoveryForwarderFactory(),
             resolvesDestinations
@@ -119,9 +121,48 @@ public sealed class SickInstanceTests : IAsyncLifetime, IAsyncDisposable
         for (int sent = 0; successesInARow < 60; sent++)
         {
             Assert.True(sent < 300, $"{_sickAttempts} of {sent} requests failed.");
-            using var response = await _http.GetAsync(proxy.Urls.Single());
-            successesInARow = response.IsSuccessStatusCode ? successesInARow + 1 : 0;
+            var failure = await Record.ExceptionAsync(() => _http.GetStringAsync(proxy.Urls.Single()));
+            successesInARow = failure is null ? successesInARow + 1 : 0;
         }
+    }
+
+    [Fact]
+    public async Task The_errors_of_one_user_do_not_move_the_sessions_of_YARP()
+    {
+        RequestDelegate answer = static context => context.Request.Path == "/bad" ? FailAsync(context) : ServiceHosts.AnswerAsync(context);
+        List<string> urls = [];
+        for (int i = 0; i < 3; i++)
+            urls.AddRange((await _hosts.StartAsync(s => s.AddQuorateServiceRegistration("orders").AddSingleton(answer))).Urls);
+        var proxy = await _hosts.StartProxyAsync(static s => s.AddServiceDiscoveryForwarderFactory(), hasAffinity: true);
+        await proxy.ExpectAsync(urls);
+        using var metrics = new Metrics(proxy);
+        string? instance = null;
+        await Wait.UntilAsync(async () =>
+            await Record.ExceptionAsync(async () => instance = await _http.GetStringAsync(proxy.Urls.Single())) is null
+        );
+
+        for (int i = 0; i < 20; i++)
+            (await _http.GetAsync(proxy.Urls.Single() + "/bad")).Dispose();
+        Assert.DoesNotContain("quorate.service.ejections", metrics.Read().Keys);
+        Assert.Equal(instance, await _http.GetStringAsync(proxy.Urls.Single()));
+    }
+
+    [Fact]
+    public async Task The_instances_take_turns_for_a_caller_that_is_idle_between_its_requests()
+    {
+        string[] urls = await StartInstancesAsync(ServiceHosts.AnswerAsync);
+        var clock = new FakeTimeProvider();
+        var caller = await _hosts.StartAsync(s => s.AddSingleton<TimeProvider>(clock).AddQuorateServiceEndpointProvider());
+        await caller.ExpectAsync(urls);
+
+        string first = await caller.Http().GetStringAsync("http://orders");
+        await Wait.UntilAsync(() =>
+        {
+            clock.Advance(TimeSpan.FromSeconds(10));
+            using var metrics = new Metrics(caller);
+            return !metrics.Read().ContainsKey("quorate.service.endpoints used");
+        });
+        Assert.NotEqual(first, await caller.Http().GetStringAsync("http://orders"));
     }
 
     [Fact]
@@ -252,6 +293,37 @@ public sealed class SickInstanceTests : IAsyncLifetime, IAsyncDisposable
         var expected = urls.Select(static url => new Uri(url))
             .Select(static (url, i) => $"{url.Port} {(i == 0 ? "orders" : url.Authority)}");
         Assert.Equal(expected.Order(), answers.Order());
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task The_Host_header_of_a_retry_belongs_to_its_instance(bool resolvesFirst)
+    {
+        var seen = new ConcurrentDictionary<string, bool>();
+        RequestDelegate answer = context =>
+        {
+            seen[$"{context.Connection.LocalPort} {context.Request.Host}"] = true;
+            return FailAsync(context);
+        };
+        List<Uri> urls = [];
+        for (int i = 0; i < 3; i++)
+            urls.Add(new((await _hosts.StartAsync(s => s.AddQuorateServiceRegistration("orders").AddSingleton(answer))).Urls.Single()));
+        var caller = await _hosts.StartAsync(s =>
+        {
+            s.AddQuorateServiceEndpointProvider(o => o.ShouldApplyHostNameMetadata = one => ((UriEndPoint)one.EndPoint).Uri == urls[0]);
+            var http = s.AddHttpClient("retrying");
+            (resolvesFirst ? http.AddServiceDiscovery() : http).AddStandardResilienceHandler(static o => o.Retry.Delay = TimeSpan.Zero);
+        });
+        await caller.ExpectAsync(urls.Select(static url => url.OriginalString));
+
+        for (int i = 0; i < 6; i++)
+            (await caller.Http("retrying").GetAsync("http://orders")).Dispose();
+        Assert.Equal(urls.Select(static (url, i) => $"{url.Port} {(i == 0 ? "orders" : url.Authority)}").Order(), seen.Keys.Order());
+    }
+
+    private static async Task BreakOffAsync(HttpContext context)
+    {
+        await context.Response.WriteAsync("[1,");
+        throw new InvalidOperationException("The database has failed.");
     }
 
     private static Task FailAsync(HttpContext context)

@@ -6,7 +6,7 @@ namespace Quorate.Integrations.Tests.Services.Search;
 public sealed class SickInstanceSearch(ITestOutputHelper output)
 {
     [Fact]
-    public Task Drawn_cases_keep_the_rules() => AssertAsync(Enumerable.Range(0, (int)Amounts.Seeds(64, 640)).Select(SickCase.Draw));
+    public Task Drawn_cases_keep_the_rules() => AssertAsync(Enumerable.Range(0, (int)Amounts.Seeds(96, 960)).Select(SickCase.Draw));
 
     [Theory]
     [InlineData(Handlers.Resilience, Sickness.Errors, 3, 1)] // the circuit breaker opened for the whole service
@@ -19,6 +19,18 @@ public sealed class SickInstanceSearch(ITestOutputHelper output)
     public Task A_known_case_keeps_the_rules(Handlers handlers, Sickness sickness, int instances, int sick) =>
         AssertAsync([new(0, handlers, sickness, instances, sick)]);
 
+    [Theory]
+    [InlineData(Handlers.Resilience, Sickness.CutBody, Load.Steady)] // the headers counted as a success
+    [InlineData(Handlers.Resilience, Sickness.StalledBody, Load.Steady)]
+    [InlineData(Handlers.Resilience, Sickness.Errors, Load.Bursts)] // the end of an ejection restored the full share
+    [InlineData(Handlers.Resilience, Sickness.Hangs, Load.Bursts)]
+    [InlineData(Handlers.Resilience, Sickness.Slowness, Load.LongPolls)] // the slow instance was the least busy one
+    [InlineData(Handlers.Resilience, Sickness.BadRequests, Load.LongPolls)]
+    [InlineData(Handlers.Forwarder, Sickness.ImpatientUser, Load.Steady)] // one user ejected a healthy instance
+    [InlineData(Handlers.Forwarder, Sickness.ThrottledUser, Load.Steady)]
+    public Task A_known_load_keeps_the_rules(Handlers handlers, Sickness sickness, Load load) =>
+        AssertAsync([new(0, handlers, sickness, 3, 1) { Load = load, IsPost = true }]);
+
     private async Task AssertAsync(IEnumerable<SickCase> cases)
     {
         await using var client = QuorateInMemory.Start(out _);
@@ -27,6 +39,7 @@ public sealed class SickInstanceSearch(ITestOutputHelper output)
         {
             await using var caller = new SimulatedCaller(drawn, client);
             var requests = await Task.Run(caller.RunAsync); // without a synchronization context, continuations run at once
+            requests.RemoveAll(static one => one.Kind != RequestKind.Ordinary);
             output.WriteLine($"{drawn}: {requests.Count(HasFailed)} of {requests.Count} requests failed");
             violations.AddRange(Judge(drawn, requests).OfType<string>().Select(violation => $"{violation}: {drawn}"));
         }
@@ -46,29 +59,35 @@ public sealed class SickInstanceSearch(ITestOutputHelper output)
         if (drawn.Sickness == Sickness.FailedCheck && drawn.Sick < drawn.Instances)
             yield return Forbid(Between(0, End), one => one.Attempts.Any(i => i < drawn.Sick), "passed over a ready instance");
 
-        if (drawn.Sickness is Sickness.FlappingCheck or Sickness.FailedCheck or Sickness.BadRequests or Sickness.Slowness)
+        bool isThrottling = drawn is { Sickness: Sickness.Errors or Sickness.SomeErrors, Status: 429 }; // that ejects no instance
+        bool failsAtOnce = drawn is { Sickness: Sickness.Errors or Sickness.CutBody, LatencyMillis: 25, Load: Load.Steady };
+        if (drawn.AllAreHealthy || drawn.Sickness is Sickness.FlappingCheck or Sickness.FailedCheck or Sickness.Slowness)
             yield return Forbid(all, HasFailed, "failed although every instance serves");
-        else if (drawn.Sick == 1 && (drawn.Retries || drawn is { Sickness: Sickness.Errors, LatencyMillis: 25 }))
+        else if (drawn.Sick == 1 && (drawn.IsHidden || (failsAtOnce && !isThrottling)))
         {
             yield return Limit(Between(0, 10), 0.01, "in the first ten seconds");
             yield return Limit(Between(10, End), 0.001, "after the first ten seconds");
         }
-        else if (drawn.Sick == 1)
+        else if (drawn is { Sick: 1, Load: not Load.Bursts } && !isThrottling)
             yield return Limit(Between(0, End), 0.02, "without retries");
 
-        if (drawn.Sickness is Sickness.Errors or Sickness.SomeErrors or Sickness.BadRequests)
+        if (drawn is { Sick: 1, Sickness: Sickness.Errors or Sickness.Hangs or Sickness.CutBody } && !isThrottling)
+            yield return Share(Between(25, End), 0, 0.003); // only trials
+        if (drawn is { Sick: 1, Sickness: Sickness.Slowness or Sickness.StalledBody })
+            yield return Share(Between(0, End), 0, 1.1 / drawn.Instances);
+        for (int i = 0; drawn.AllAreHealthy && i < drawn.Instances; i++)
+            yield return Share(Between(0, End), i, 1.25 / drawn.Instances);
+
+        if (drawn.AllAreHealthy || drawn.Sickness is Sickness.Errors or Sickness.SomeErrors)
             for (int second = 0; second < End; second += 5)
-                yield return Spread(
-                    Between(second, second + 5),
-                    drawn.Sickness == Sickness.BadRequests ? drawn.Instances : (drawn.Instances + 1) / 2
-                );
+                yield return Spread(Between(second, second + 5), drawn.AllAreHealthy ? drawn.Instances : (drawn.Instances + 1) / 2);
 
         yield return Forbid(Between(Last - 10, Last), HasFailed, "failed after the recovery");
         if (drawn.Sickness != Sickness.Crash) // only a probe, in real time, shows that a port is open again
             yield return Spread(Between(Last - 10, Last), drawn.Instances);
     }
 
-    private static bool HasFailed(SimulatedRequest request) => !request.IsBad && !request.Succeeded.Result;
+    private static bool HasFailed(SimulatedRequest request) => !request.Succeeded.Result;
 
     private static bool Returns(SimulatedRequest request) =>
         request.Attempts.Zip(request.Attempts.Skip(1)).Any(static pair => pair.First == pair.Second && pair.First >= 0);
@@ -79,6 +98,11 @@ public sealed class SickInstanceSearch(ITestOutputHelper output)
     private static string? Limit(SimulatedRequest[] requests, double share, string when) =>
         requests.Count(HasFailed) is var failed && failed >= share * requests.Length
             ? $"{failed} of {requests.Length} requests failed {when}"
+            : null;
+
+    private static string? Share(SimulatedRequest[] requests, int instance, double limit) =>
+        requests.Count(one => one.Attempts.Contains(instance)) is var count && count > limit * requests.Length
+            ? $"{count} of {requests.Length} requests from second {requests[0].Second} reached instance {instance}"
             : null;
 
     /// <summary>Requires that requests reach enough instances, unless a circuit breaker has refused some of them.</summary>

@@ -3,8 +3,17 @@ using System.Net;
 
 namespace Quorate.Integrations.Tests.Services.Search;
 
+internal enum RequestKind
+{
+    Ordinary,
+    Bad,
+    Throttled,
+    Abandoned,
+    LongPoll,
+}
+
 /// <summary>One request of the application, and the instances that its attempts reached. DNS is the instance -1.</summary>
-internal sealed record SimulatedRequest(int Id, double Second, bool IsBad)
+internal sealed record SimulatedRequest(int Id, double Second, RequestKind Kind)
 {
     public ConcurrentQueue<int> Attempts { get; } = new();
 
@@ -56,7 +65,11 @@ internal sealed class SimulatedService(SickCase drawn, TimeProvider time) : Http
         (IsSick && instance < drawn.Sick ? drawn.Sickness : (Sickness?)null) switch
         {
             _ when instance < 0 => FailAsync(HttpRequestError.NameResolutionError),
-            _ when request.IsBad => AnswerAsync(500, drawn.LatencyMillis, cancellationToken),
+            _ when request.Kind == RequestKind.Bad => AnswerAsync(500, drawn.LatencyMillis, cancellationToken),
+            _ when request.Kind == RequestKind.Throttled => AnswerAsync(429, 1, cancellationToken),
+            _ when request.Kind is RequestKind.Abandoned or RequestKind.LongPoll => AnswerAsync(200, 90_000, cancellationToken),
+            Sickness.CutBody => AnswerAsync(200, 1, cancellationToken, new BrokenBody(token => DelayAsync(1, token))),
+            Sickness.StalledBody => AnswerAsync(200, 1, cancellationToken, new BrokenBody(token => DelayAsync(int.MaxValue, token))),
             Sickness.Errors => AnswerAsync(drawn.Status, 1, cancellationToken),
             Sickness.SomeErrors when Draw() < drawn.ErrorRate => AnswerAsync(drawn.Status, 1, cancellationToken),
             Sickness.Hangs => AnswerAsync(200, int.MaxValue, cancellationToken),
@@ -74,14 +87,33 @@ internal sealed class SimulatedService(SickCase drawn, TimeProvider time) : Http
     private static Task<HttpResponseMessage> FailAsync(HttpRequestError error) =>
         Task.FromException<HttpResponseMessage>(new HttpRequestException(error));
 
+    private async Task<HttpResponseMessage> AnswerAsync(int status, int millis, CancellationToken token, Stream? body = null)
+    {
+        await DelayAsync(millis, token);
+        return new((HttpStatusCode)status) { Content = body is null ? new ByteArrayContent([1]) : new StreamContent(body) };
+    }
+
     /// <summary>Completes on the thread that advances the clock or cancels, unlike <see cref="Task.Delay(int)"/>.</summary>
-    private async Task<HttpResponseMessage> AnswerAsync(int status, int millis, CancellationToken cancellationToken)
+    private async Task DelayAsync(int millis, CancellationToken cancellationToken)
     {
         var due = new TaskCompletionSource();
         using var timer = time.CreateTimer(_ => due.TrySetResult(), null, TimeSpan.FromMilliseconds(millis), Timeout.InfiniteTimeSpan);
         using var canceled = cancellationToken.Register(() => due.TrySetCanceled(cancellationToken));
         await due.Task;
-        return new((HttpStatusCode)status);
+    }
+
+    /// <summary>A body of unknown length that has one byte, and breaks off after a delay.</summary>
+    private sealed class BrokenBody(Func<CancellationToken, Task> delay) : MemoryStream([1])
+    {
+        public override bool CanSeek => false;
+
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            if (Read(buffer.Span) is > 0 and var count)
+                return count;
+            await delay(cancellationToken);
+            throw new HttpIOException(HttpRequestError.ResponseEnded);
+        }
     }
 
     private sealed class Tracker(ConcurrentDictionary<int, bool> underway) : DelegatingHandler
