@@ -12,7 +12,7 @@ internal sealed class EndpointBalancer(TimeProvider time)
 
     private static readonly TimeSpan s_baseEjection = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_minTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan[] s_pauses = [TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(60)];
+    private static readonly TimeSpan[] s_pauses = Array.ConvertAll<double, TimeSpan>([1, 3, 10, 30, 60], TimeSpan.FromSeconds);
 
     private readonly long _created = time.GetTimestamp();
     private Dictionary<Uri, EndpointHistory> _known = [];
@@ -79,6 +79,8 @@ internal sealed class EndpointBalancer(TimeProvider time)
         if (attempt.Start < endpoint.EjectedUntil || _known.GetValueOrDefault(endpoint.Address) != endpoint)
             return null; // the attempt began before the end of an ejection, or before a removal
         endpoint.OnTrialUntil = TimeSpan.Zero;
+        if (outcome == Outcome.Declined)
+            endpoint.Pauses = 0; // it responds, so another user's request may soon succeed
         if (outcome is Outcome.Declined or Outcome.Canceled)
             return null;
         if (outcome == Outcome.Succeeded || attempt.Number == endpoint.Attempts)

@@ -126,6 +126,28 @@ public sealed class SickInstanceTests : IAsyncLifetime, IAsyncDisposable
         }
     }
 
+    [Theory, InlineData(1, "canceled 2"), InlineData(2, "failed 2")]
+    public async Task A_cancellation_is_a_failure_only_after_a_hang(int seconds, string expected)
+    {
+        string[] urls = await StartInstancesAsync(static context => Task.Delay(Timeout.Infinite, context.RequestAborted));
+        var clock = new FakeTimeProvider();
+        var caller = await _hosts.StartAsync(s => s.AddSingleton<TimeProvider>(clock).AddQuorateServiceEndpointProvider());
+        using var metrics = new Metrics(caller);
+        await caller.ExpectAsync(urls);
+
+        using var giveUp = new CancellationTokenSource();
+        List<Task> calls = [];
+        while (calls.Count < 6)
+        {
+            calls.Add(caller.Http().GetStringAsync("http://orders", giveUp.Token));
+            await Wait.UntilAsync(() => _sickAttempts + calls.Count(static call => call.IsCompleted) == calls.Count);
+        }
+        clock.Advance(TimeSpan.FromSeconds(seconds));
+        await giveUp.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(calls));
+        Assert.Contains("quorate.service.attempts " + expected, metrics.Read().Select(static one => $"{one.Key} {one.Value}"));
+    }
+
     [Fact]
     public async Task The_errors_of_one_user_do_not_move_the_sessions_of_YARP()
     {

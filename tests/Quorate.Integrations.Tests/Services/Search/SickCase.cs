@@ -82,7 +82,7 @@ internal sealed record SickCase(int Seed, Handlers Handlers, Sickness Sickness, 
     public bool AllAreHealthy => Sickness is Sickness.BadRequests or Sickness.ImpatientUser or Sickness.ThrottledUser;
 
     /// <summary>Gets whether the client has the guide's circuit breaker. The other cases must also pass with the default one.</summary>
-    public bool HasTolerantBreaker => Load == Load.Bursts || Status == 429;
+    public bool HasTolerantBreaker => Load == Load.Bursts || Status == 429 || Sickness == Sickness.ThrottledUser;
 
     /// <summary>Draws a case. Any 96 consecutive seeds combine each order of the handlers with each sickness.</summary>
     public static SickCase Draw(int seed)

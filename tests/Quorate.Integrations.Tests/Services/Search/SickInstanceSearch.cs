@@ -78,9 +78,10 @@ public sealed class SickInstanceSearch(ITestOutputHelper output)
         for (int i = 0; drawn.AllAreHealthy && i < drawn.Instances; i++)
             yield return Share(Between(0, End), i, 1.25 / drawn.Instances);
 
+        bool needsAll = drawn is { AllAreHealthy: true, Load: not Load.LongPolls }; // several new polls in a row look like a hang
         if (drawn.AllAreHealthy || drawn.Sickness is Sickness.Errors or Sickness.SomeErrors)
             for (int second = 0; second < End; second += 5)
-                yield return Spread(Between(second, second + 5), drawn.AllAreHealthy ? drawn.Instances : (drawn.Instances + 1) / 2);
+                yield return Spread(Between(second, second + 5), needsAll ? drawn.Instances : (drawn.Instances + 1) / 2);
 
         yield return Forbid(Between(Last - 10, Last), HasFailed, "failed after the recovery");
         if (drawn.Sickness != Sickness.Crash) // only a probe, in real time, shows that a port is open again
