@@ -50,12 +50,15 @@ internal sealed class EndpointBalancer(TimeProvider time)
         if (tried is [.., var previous])
             choices = Prefer(Prefer(choices, one => one.Address != previous), one => !tried.Contains(one.Address));
         var (now, lagLimit) = (Now, LagLimit());
-        var chosen = Prefer(choices, one => one.Unanswered <= lagLimit || one.PausedUntil <= now).MinBy(static one => one.LastTurn)!;
+        bool IsPaused(EndpointHistory one) => one.Unanswered > lagLimit && one.PausedUntil > now;
+        var chosen = Prefer(choices, one => !IsPaused(one)).MinBy(static one => one.LastTurn)!;
         chosen.LastTurn = ++_turn;
-        if (chosen.Unanswered > lagLimit && chosen.PausedUntil <= now)
+        ReserveTrial(chosen); // other requests may choose before this one begins
+        if (IsPaused(chosen))
+            return chosen.Address; // a retry without another choice must not prolong the pause
+        if (chosen.Unanswered > lagLimit)
             chosen.Pauses = Math.Min(chosen.Pauses + 1, s_pauses.Length - 1);
         chosen.PausedUntil = now + s_pauses[chosen.Pauses];
-        ReserveTrial(chosen); // other requests may choose before this one begins
         return chosen.Address;
     }
 

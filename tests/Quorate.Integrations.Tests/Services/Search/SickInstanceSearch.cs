@@ -31,6 +31,11 @@ public sealed class SickInstanceSearch(ITestOutputHelper output)
     public Task A_known_load_keeps_the_rules(Handlers handlers, Sickness sickness, Load load) =>
         AssertAsync([new(0, handlers, sickness, 3, 1) { Load = load, IsPost = true }]);
 
+    [Theory]
+    [InlineData(280)] // the retries of a throttled user kept prolonging the pause of a healthy instance
+    [InlineData(377)] // its responses with 429 made the pauses grow
+    public Task A_known_seed_keeps_the_rules(int seed) => AssertAsync([SickCase.Draw(seed)]);
+
     private async Task AssertAsync(IEnumerable<SickCase> cases)
     {
         await using var client = QuorateInMemory.Start(out _);
