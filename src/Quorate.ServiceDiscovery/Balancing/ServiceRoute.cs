@@ -11,7 +11,7 @@ internal sealed class ServiceRoute(ServiceEndpointQuery query, Func<Uri, Service
     private readonly ChangeSignal _changed = new();
     private volatile HashSet<Uri> _addresses = [];
     private EndpointHistory[] _published = [];
-    private IChangeToken? _directoryToken;
+    private long? _directoryChanges;
     private long _lastUse = owner.Time.GetTimestamp();
 
     public string Url { get; } = $"{query}";
@@ -87,7 +87,7 @@ internal sealed class ServiceRoute(ServiceEndpointQuery query, Func<Uri, Service
 
     private void Refresh()
     {
-        if (_directoryToken is not { HasChanged: false })
+        if (_directoryChanges != owner.Directory.Changes)
             ReadDirectory();
         var usable = _balancer.Usable();
         if (usable.SequenceEqual(_published))
@@ -100,7 +100,7 @@ internal sealed class ServiceRoute(ServiceEndpointQuery query, Func<Uri, Service
     private void ReadDirectory()
     {
         var directory = owner.Directory;
-        _directoryToken = directory.ChangeToken;
+        _directoryChanges = directory.Changes;
         var tiers = Array.ConvertAll(directory.TiersOf(query.ServiceName), tier => EndpointChoice.Select(tier, query, owner.Options));
         var responding = Array.ConvertAll(tiers, directory.Responding);
         var candidates = responding.Concat(tiers).FirstOrDefault(static tier => tier.Length > 0, []);

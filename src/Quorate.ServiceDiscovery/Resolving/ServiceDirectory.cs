@@ -30,6 +30,9 @@ internal sealed class ServiceDirectory(TimeProvider time)
     /// <summary>Gets a token for the next change. Get it before reading the directory.</summary>
     public IChangeToken ChangeToken => _changed.Token;
 
+    /// <inheritdoc cref="ChangeSignal.Count"/>
+    public long Changes => _changed.Count;
+
     public bool HasMissing
     {
         get

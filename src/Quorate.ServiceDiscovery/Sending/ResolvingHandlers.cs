@@ -33,11 +33,24 @@ internal sealed class NamingHandler : DelegatingHandler
         string? host = request.Headers.Host;
         try
         {
-            return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            return await SendThroughGateAsync(request, cancellationToken).ConfigureAwait(false);
         }
         finally
         {
             request.Headers.Host = host;
+        }
+    }
+
+    private Task<HttpResponseMessage> SendThroughGateAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        ResolverGate.Enter();
+        try
+        {
+            return base.SendAsync(request, cancellationToken);
+        }
+        finally
+        {
+            ResolverGate.Leave();
         }
     }
 }
@@ -73,6 +86,7 @@ internal sealed class ChoosingHandler(ServiceRoutes routes) : DelegatingHandler
 {
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
+        ResolverGate.Leave(); // the later handlers may block
         if (
             NamingHandler.ServiceOf(request) is { } service
             && routes.Find(service) is { } route
