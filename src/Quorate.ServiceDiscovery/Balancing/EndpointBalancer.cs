@@ -18,6 +18,7 @@ internal sealed class EndpointBalancer(TimeProvider time)
     private Dictionary<Uri, EndpointHistory> _known = [];
     private EndpointHistory[] _candidates = [];
     private long _turn;
+    private TimeSpan? _lastSuccess;
 
     public int CandidateCount => _candidates.Length;
 
@@ -89,7 +90,7 @@ internal sealed class EndpointBalancer(TimeProvider time)
         if (outcome == Outcome.Succeeded || attempt.Number == endpoint.Attempts)
             (endpoint.Pauses, endpoint.PausedUntil) = (0, TimeSpan.Zero); // it is not hanging, so outlier detection decides
         if (outcome == Outcome.Succeeded)
-            endpoint.LastSuccess = Math.Max(endpoint.LastSuccess, attempt.Number);
+            (endpoint.LastSuccess, _lastSuccess) = (Math.Max(endpoint.LastSuccess, attempt.Number), Now);
         return DetectOutlier(endpoint, outcome == Outcome.Failed);
     }
 
@@ -110,6 +111,8 @@ internal sealed class EndpointBalancer(TimeProvider time)
     /// <summary>Returns how many attempts may be unanswered before an address lags. With the median, at most half of them can lag.</summary>
     private int LagLimit()
     {
+        if (!(Now - _lastSuccess < s_pauses[^1]))
+            return int.MaxValue; // no address answers, as with long polls that have no news
         int median = _candidates.Select(static one => one.Unanswered).Order().ElementAtOrDefault((_candidates.Length - 1) / 2);
         return (median * 3 / 2) + 1;
     }

@@ -5,18 +5,17 @@ namespace Quorate.ServiceDiscovery;
 /// <summary>A response body that reports once how it has ended, because an instance can also fail or hang after the headers.</summary>
 internal sealed class ObservedStream(HttpContent content, Stream source, Action<Outcome> report) : ResponseStream
 {
-    /// <summary>The outcome of an interrupted read. That is the normal end of a stream.</summary>
-    private readonly Outcome _interrupted = IsStreaming(content) ? Outcome.Succeeded : Outcome.Canceled;
-
     private volatile bool _isReading;
     private int _hasEnded;
 
     public override bool CanRead => source.CanRead;
 
-    /// <summary>Determines whether the response has a body, as opposed to none or a connection such as a WebSocket.</summary>
+    /// <summary>Determines whether the response has a body that should end, unlike a WebSocket or an event stream.</summary>
     public static bool AppliesTo(HttpRequestMessage request, HttpResponseMessage response) =>
         request.Method.Method is not ("HEAD" or "CONNECT")
-        && response is { StatusCode: not HttpStatusCode.SwitchingProtocols, Content.Headers.ContentLength: not 0 };
+        && response.StatusCode is not (HttpStatusCode.SwitchingProtocols or HttpStatusCode.NoContent or HttpStatusCode.NotModified)
+        && response.Content.Headers.ContentLength != 0
+        && !IsStreaming(response.Content);
 
     public static async Task ApplyAsync(HttpResponseMessage response, Action<Outcome> report)
     {
@@ -33,7 +32,7 @@ internal sealed class ObservedStream(HttpContent content, Stream source, Action<
         }
         catch (Exception failure)
         {
-            End(failure is IOException && !cancellationToken.IsCancellationRequested ? Outcome.Failed : _interrupted);
+            End(failure is IOException && !cancellationToken.IsCancellationRequested ? Outcome.Failed : Outcome.Canceled);
             throw;
         }
     }
@@ -56,7 +55,7 @@ internal sealed class ObservedStream(HttpContent content, Stream source, Action<
     {
         if (disposing)
         {
-            End(_isReading ? _interrupted : Outcome.Succeeded);
+            End(_isReading ? Outcome.Canceled : Outcome.Succeeded);
             content.Dispose();
         }
         base.Dispose(disposing);

@@ -64,6 +64,9 @@ internal sealed record SickCase(int Seed, Handlers Handlers, Sickness Sickness, 
 
     public bool IsPost { get; init; }
 
+    /// <summary>Gets the share of the responses that are event streams, which stay open.</summary>
+    public double StreamShare { get; init; }
+
     public int LatencyMillis { get; init; } = 25;
 
     /// <summary>Gets how long the service works first. A circuit breaker that has seen few requests opens sooner.</summary>
@@ -90,7 +93,8 @@ internal sealed record SickCase(int Seed, Handlers Handlers, Sickness Sickness, 
         var random = new Random(seed);
         T OneOf<T>(params T[] values) => values[random.Next(values.Length)];
         int instances = OneOf(2, 3, 3, 3, 5);
-        return new(seed, (Handlers)(seed % 8), (Sickness)(seed / 8 % 12), instances, OneOf(1, 1, 1, (instances / 2) + 1, instances))
+        var sickness = (Sickness)(seed / 8 % 12);
+        return new(seed, (Handlers)(seed % 8), sickness, instances, OneOf(1, 1, 1, (instances / 2) + 1, instances))
         {
             LatencyMillis = OneOf(25, 25, 100, 500),
             HealthySeconds = OneOf(0, 5),
@@ -98,6 +102,7 @@ internal sealed record SickCase(int Seed, Handlers Handlers, Sickness Sickness, 
             ErrorRate = OneOf(0.2, 0.35, 0.5, 0.9),
             Load = OneOf(Load.Steady, Load.Steady, Load.Bursts, Load.LongPolls),
             IsPost = OneOf(false, true),
+            StreamShare = sickness is Sickness.CutBody or Sickness.StalledBody ? 0 : OneOf(0, 0, 0, 0, 0.7, 1),
         };
     }
 }

@@ -32,6 +32,12 @@ public sealed class SickInstanceSearch(ITestOutputHelper output)
         AssertAsync([new(0, handlers, sickness, 3, 1) { Load = load, IsPost = true }]);
 
     [Theory]
+    [InlineData(Sickness.Errors, 1)] // a trial that was a stream never ended
+    [InlineData(Sickness.BadRequests, 0.7)] // open streams counted as unanswered
+    public Task Open_streams_keep_the_rules(Sickness sickness, double share) =>
+        AssertAsync([new(0, Handlers.Resilience, sickness, 2, 1) { StreamShare = share }]);
+
+    [Theory]
     [InlineData(280)] // the retries of a throttled user kept prolonging the pause of a healthy instance
     [InlineData(377)] // its responses with 429 made the pauses grow
     public Task A_known_seed_keeps_the_rules(int seed) => AssertAsync([SickCase.Draw(seed)]);
@@ -91,6 +97,8 @@ public sealed class SickInstanceSearch(ITestOutputHelper output)
         yield return Forbid(Between(Last - 10, Last), HasFailed, "failed after the recovery");
         if (drawn.Sickness != Sickness.Crash) // only a probe, in real time, shows that a port is open again
             yield return Spread(Between(Last - 10, Last), drawn.Instances);
+        for (int i = 0; drawn.Sickness != Sickness.Crash && i < drawn.Instances; i++)
+            yield return Share(Between(Last - 10, Last), i, 1.5 / drawn.Instances);
     }
 
     private static bool HasFailed(SimulatedRequest request) => !request.Succeeded.Result;

@@ -152,7 +152,10 @@ internal sealed class SimulatedCaller : IAsyncDisposable
     {
         for (int i = 0; i < count; i++)
         {
-            var request = new SimulatedRequest(_requests.Count, second, kind);
+            var request = new SimulatedRequest(_requests.Count, second, kind)
+            {
+                IsStream = _case.StreamShare > 0 && _random.NextDouble() < _case.StreamShare,
+            };
             _requests.Add(request);
             request.Succeeded = CallAsync(request);
             await _service.SettleAsync();
@@ -181,8 +184,11 @@ internal sealed class SimulatedCaller : IAsyncDisposable
         request.Options.Set(SimulatedService.Key, sent);
         try
         {
-            using var response = await (isPoll ? _forwarder : _http).SendAsync(request, timeout.Token);
-            await response.Content.LoadIntoBufferAsync(timeout.Token);
+            var response = await (isPoll ? _forwarder : _http).SendAsync(request, timeout.Token);
+            if (response.Content.Headers.ContentType is { MediaType: "text/event-stream" })
+                return true; // it stays open
+            using (response)
+                await response.Content.LoadIntoBufferAsync(timeout.Token);
             return response.IsSuccessStatusCode;
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or ExecutionRejectedException)

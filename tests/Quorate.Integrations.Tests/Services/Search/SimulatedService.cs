@@ -17,6 +17,8 @@ internal sealed record SimulatedRequest(int Id, double Second, RequestKind Kind)
 {
     public ConcurrentQueue<int> Attempts { get; } = new();
 
+    public bool IsStream { get; init; }
+
     public Task<bool> Succeeded { get; set; } = null!;
 }
 
@@ -75,6 +77,7 @@ internal sealed class SimulatedService(SickCase drawn, TimeProvider time) : Http
             Sickness.Hangs => AnswerAsync(200, int.MaxValue, cancellationToken),
             Sickness.Slowness => AnswerAsync(200, 4_000, cancellationToken),
             Sickness.Crash => FailAsync(HttpRequestError.ConnectionError),
+            _ when request.IsStream => StreamAsync(cancellationToken),
             _ => AnswerAsync(200, drawn.LatencyMillis, cancellationToken),
         };
 
@@ -91,6 +94,13 @@ internal sealed class SimulatedService(SickCase drawn, TimeProvider time) : Http
     {
         await DelayAsync(millis, token);
         return new((HttpStatusCode)status) { Content = body is null ? new ByteArrayContent([1]) : new StreamContent(body) };
+    }
+
+    private async Task<HttpResponseMessage> StreamAsync(CancellationToken token)
+    {
+        var response = await AnswerAsync(200, drawn.LatencyMillis, token);
+        response.Content.Headers.ContentType = new("text/event-stream");
+        return response;
     }
 
     /// <summary>Completes on the thread that advances the clock or cancels, unlike <see cref="Task.Delay(int)"/>.</summary>
