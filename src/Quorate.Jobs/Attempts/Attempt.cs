@@ -36,7 +36,7 @@ internal sealed class Attempt(
     /// <summary>Gets whether the last two attempts have crashed. One crash is no reason to suspect a job.</summary>
     public bool IsSuspect => _before is { IsOpen: true, FollowsCrash: true };
 
-    /// <summary>Gets how long a suspect's last attempt may hold back other jobs. It doubles with each crash that proved nothing.</summary>
+    /// <summary>Gets how long a suspect may hold back other jobs. It doubles with each crash that proved nothing.</summary>
     public TimeSpan Closure => s_firstClosure * (1 << Doublings);
 
     public AttemptGate.Admission Admission { get; } = new(gate);
@@ -50,10 +50,10 @@ internal sealed class Attempt(
     /// <summary>Gets or sets the arguments that belong to <see cref="Ticket"/>.</summary>
     public byte[]? Arguments { get; set; }
 
-    private int Doublings => Math.Clamp(Number - Math.Max(maxAttempts, FirstSuspect), 0, MaxDoublings);
-
     /// <summary>Gets whether a crash is blamed on this attempt even if it is not alone, so that no job crashes its process forever.</summary>
-    private bool IsFinal => IsSuspect && Doublings == MaxDoublings;
+    public bool IsFinal => IsSuspect && Doublings == MaxDoublings;
+
+    private int Doublings => Math.Clamp(Number - Math.Max(maxAttempts, FirstSuspect), 0, MaxDoublings);
 
     /// <summary>Reads the earlier attempts. That also keeps a worker that stalls before its commit from overwriting its successor's mark.</summary>
     /// <returns><see langword="false"/> if the item may have no further attempt.</returns>
@@ -80,8 +80,8 @@ internal sealed class Attempt(
             }
         );
 
-    public Task ShareAsync(QuorateTransaction transaction, CancellationToken cancellationToken) =>
-        ChangeAsync(transaction, own => own with { IsBlamed = IsFinal }, cancellationToken);
+    public Task AcquitAsync(QuorateTransaction transaction, CancellationToken cancellationToken) =>
+        ChangeAsync(transaction, static own => own with { IsBlamed = false }, cancellationToken);
 
     public Task FailAsync(QuorateTransaction transaction, CancellationToken cancellationToken) =>
         ChangeAsync(transaction, static own => own with { Mark = [], IsOpen = false }, cancellationToken);

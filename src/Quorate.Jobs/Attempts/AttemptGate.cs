@@ -12,21 +12,26 @@ internal sealed class AttemptGate
     /// <summary>Its waiters pass in order, so the attempts that one closure has held back start before the next closure.</summary>
     private readonly SemaphoreSlim _door = new(1);
     private readonly ChangeSignal _left = new();
+    private readonly ChangeSignal _asked = new();
     private int _running;
+    private int _waiting;
 
     /// <summary>The place of one attempt at the gate.</summary>
     internal sealed class Admission(AttemptGate gate) : IDisposable
     {
         private bool _isRunning;
-        private TimeLimit? _closure;
+        private bool _isClosed;
+        private TimeLimit? _limit;
 
         public bool HasTurn { get; private set; }
 
         /// <summary>Gets whether no other attempt was running when this one entered the gate that it had closed.</summary>
         public bool IsAlone { get; private set; }
 
-        /// <summary>Gets the token that ends the closure of the gate, or null if this attempt does not keep it closed.</summary>
-        public CancellationToken? Closure => _closure?.Token;
+        /// <summary>Gets the token that ends the turn and the closure, or null if this attempt holds back no other.</summary>
+        public CancellationToken? Limit => _limit?.Token;
+
+        public void StartLimit(TimeSpan duration, TimeProvider time) => _limit = new(duration, time, CancellationToken.None);
 
         public async Task EnterAsync(CancellationToken cancellationToken)
         {
@@ -39,20 +44,44 @@ internal sealed class AttemptGate
         public async Task<bool> TryTakeTurnAsync(TimeSpan timeout, CancellationToken cancellationToken)
         {
             Leave();
-            return HasTurn = await gate._turn.WaitAsync(timeout, cancellationToken).ConfigureAwait(false);
+            Interlocked.Increment(ref gate._waiting);
+            try
+            {
+                gate._asked.Raise();
+                return HasTurn = await gate._turn.WaitAsync(timeout, cancellationToken).ConfigureAwait(false);
+            }
+            finally
+            {
+                Interlocked.Decrement(ref gate._waiting);
+            }
+        }
+
+        /// <summary>Returns a task that ends when another attempt waits for the turn.</summary>
+        public Task WhenTurnIsWanted()
+        {
+            var asked = gate._asked.Next;
+            return Volatile.Read(ref gate._waiting) > 0 ? Task.CompletedTask : asked;
+        }
+
+        public void PassTurn()
+        {
+            if (!HasTurn)
+                return;
+            HasTurn = false;
+            gate._turn.Release();
         }
 
         /// <summary>Keeps other attempts from starting until <see cref="Open"/> is called.</summary>
-        public async Task CloseAsync(TimeSpan duration, TimeProvider time, CancellationToken cancellationToken)
+        public async Task CloseAsync(CancellationToken cancellationToken)
         {
             await gate._door.WaitAsync(cancellationToken).ConfigureAwait(false);
-            _closure = new(duration, time, CancellationToken.None);
+            _isClosed = true;
         }
 
-        /// <summary>Enters when the other attempts have left, or else at the end of the closure.</summary>
+        /// <summary>Enters when the other attempts have left, or else at the end of the limit.</summary>
         public async Task EnterClosedAsync(CancellationToken cancellationToken)
         {
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(_closure!.Token, cancellationToken);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(_limit!.Token, cancellationToken);
             for (
                 var left = gate._left.Next;
                 Volatile.Read(ref gate._running) > 0 && !either.IsCancellationRequested;
@@ -65,18 +94,18 @@ internal sealed class AttemptGate
 
         public void Open()
         {
-            if (Interlocked.Exchange(ref _closure, null) is not { } closure)
+            if (!_isClosed)
                 return;
+            _isClosed = false;
             gate._door.Release();
-            closure.Dispose();
         }
 
         public void Dispose()
         {
             Open();
-            if (HasTurn)
-                gate._turn.Release();
+            PassTurn();
             Leave();
+            _limit?.Dispose();
         }
 
         private int Enter()

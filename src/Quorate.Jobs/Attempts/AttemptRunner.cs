@@ -8,7 +8,7 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
 {
     private const long WarningIntervalMillis = 60_000;
 
-    /// <summary>The item then returns to its queue, so that another instance can take it.</summary>
+    /// <summary>A last attempt then returns to its queue, so that another instance can take it.</summary>
     private static readonly TimeSpan s_maxTurnWait = TimeSpan.FromSeconds(30);
 
     private long _nextWarning;
@@ -81,6 +81,12 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
 
     private static object LoggedIdOf(Attempt attempt) => attempt.Occurrence.JobId ?? (object)attempt.Item.Id;
 
+    private static async Task WaitForEitherAsync(CancellationToken first, CancellationToken second)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(first, second);
+        await Task.Delay(Timeout.Infinite, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     private async Task<Start> StartAsync(Attempt attempt, CancellationToken waiting, CancellationToken held)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(waiting, held);
@@ -89,7 +95,7 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
             await attempt.Admission.EnterAsync(either.Token).ConfigureAwait(false);
             if (await TryStartAsync(attempt, held).ConfigureAwait(false) is not Start.NeedsIsolation and var start)
                 return start;
-            await IsolateAsync(attempt, either.Token).ConfigureAwait(false);
+            await (attempt.IsLast ? IsolateAsync(attempt, either.Token) : TakeTurnAsync(attempt, either.Token)).ConfigureAwait(false);
             return await TryStartAsync(attempt, held).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
@@ -98,7 +104,16 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
         }
     }
 
-    /// <summary>Suspects take turns, so that they do not interrupt each other again. A last attempt also tries to run alone.</summary>
+    /// <summary>Suspects take turns, so that they do not interrupt each other again.</summary>
+    /// <remarks>The wait counts toward the limit, so any number of long jobs resume within it.</remarks>
+    private async Task TakeTurnAsync(Attempt attempt, CancellationToken token)
+    {
+        attempt.Admission.StartLimit(attempt.Closure, time);
+        await attempt.Admission.TryTakeTurnAsync(Timeout.InfiniteTimeSpan, token).ConfigureAwait(false);
+        await attempt.Admission.EnterAsync(token).ConfigureAwait(false);
+    }
+
+    /// <summary>The last attempt of a suspect gets a full turn, and tries to run alone.</summary>
     private async Task IsolateAsync(Attempt attempt, CancellationToken token)
     {
         if (!await attempt.Admission.TryTakeTurnAsync(s_maxTurnWait, token).ConfigureAwait(false))
@@ -106,12 +121,8 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
             Warn("waits for its turn", attempt, "Crashes have interrupted it twice in a row, and another such job is running.");
             throw new JobDeferredException(static _ => Task.CompletedTask);
         }
-        if (!attempt.IsLast)
-        {
-            await attempt.Admission.EnterAsync(token).ConfigureAwait(false);
-            return;
-        }
-        await attempt.Admission.CloseAsync(attempt.Closure, time, token).ConfigureAwait(false);
+        await attempt.Admission.CloseAsync(token).ConfigureAwait(false);
+        attempt.Admission.StartLimit(attempt.Closure, time);
         instance.Logger.LogWarning(
             "The job {Job} with the id {JobId} holds back the other jobs of this instance for up to {Seconds} s. "
                 + "Crashes have interrupted it repeatedly, so its last attempt should run alone.",
@@ -159,17 +170,33 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
         }
     }
 
-    /// <summary>Opens the gate at the end of its closure. The record first shows that the attempt is no longer alone.</summary>
+    /// <summary>Lets other attempts start at the end of the limit. The record first shows that a crash no longer points to this one.</summary>
     private async Task ShareAsync(Attempt attempt, CancellationToken ended)
     {
-        if (attempt.Admission.Closure is not { } closure)
+        if (attempt.Admission.Limit is not { } limit)
             return;
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(closure, ended);
-        await Task.Delay(Timeout.Infinite, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (attempt.IsFinal)
+            await KeepBlameAsync(attempt, limit, ended).ConfigureAwait(false);
+        else
+            await WaitForEitherAsync(limit, ended).ConfigureAwait(false);
         if (ended.IsCancellationRequested)
             return;
-        await RecordAsync(attempt, attempt.ShareAsync).ConfigureAwait(false);
+        if (attempt.IsLast)
+            await RecordAsync(attempt, attempt.AcquitAsync).ConfigureAwait(false);
         attempt.Admission.Open();
+        attempt.Admission.PassTurn();
+    }
+
+    /// <summary>A final attempt keeps its turn for the length of a closure from its start, and then until another suspect needs it.</summary>
+    private async Task KeepBlameAsync(Attempt attempt, CancellationToken limit, CancellationToken ended)
+    {
+        using var turn = new TimeLimit(attempt.Closure, time, CancellationToken.None);
+        await WaitForEitherAsync(limit, ended).ConfigureAwait(false);
+        if (ended.IsCancellationRequested)
+            return;
+        attempt.Admission.Open();
+        await WaitForEitherAsync(turn.Token, ended).ConfigureAwait(false);
+        await TimeLimit.WaitAsync(attempt.Admission.WhenTurnIsWanted(), Timeout.InfiniteTimeSpan, ended).ConfigureAwait(false);
     }
 
     /// <summary>A failure does not change the attempt's outcome. The sweeper ends a completed job, and the next attempt replaces the mark.</summary>

@@ -39,10 +39,41 @@ public sealed class IsolationTests : LetterHost
         await EndAsync();
     }
 
-    [Fact, Trait("Tier", "Full")]
-    public async Task A_job_that_waits_too_long_for_its_turn_is_left_to_another_instance()
+    [Theory, InlineData(1), InlineData(5)]
+    public async Task After_two_crashes_all_long_jobs_resume(int maxAttempts)
     {
-        await StartWithAsync(5, Ada, Bob);
+        await StartWithAsync(maxAttempts, Ada, Bob, new("eve"));
+        await CrashAsync();
+        await Wait.UntilAsync(() => Sent.Length == 6);
+
+        await CrashAndResumeAsync(3);
+
+        await EndAsync();
+    }
+
+    [Fact]
+    public async Task A_job_that_crashes_its_process_does_not_take_a_long_job_with_it()
+    {
+        await StartWithAsync(1, Ada, Bob);
+        await CrashAsync();
+        await Wait.UntilAsync(() => Sent.Length == 4);
+        for (int attempt = 3; attempt <= 7; attempt++)
+            await CrashAndResumeAsync(2);
+        var (survivor, culprit) = (Sent[^2], Sent[^1]);
+
+        await CrashAsync();
+
+        await Wait.UntilAsync(() => Sent.Length == 15);
+        Assert.Equal(survivor, Sent[^1]);
+        _end.SetResult();
+        await Wait.UntilAsync(async () => await Jobs.GetStatusAsync(survivor) is null);
+        Assert.Equal(QuorateJobState.DeadLetter, (await Jobs.GetStatusAsync(culprit))!.State);
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_last_attempt_that_waits_too_long_for_its_turn_is_left_to_another_instance()
+    {
+        await StartWithAsync(3, Ada, Bob);
         await CrashAsync();
         await Wait.UntilAsync(() => Sent.Length == 4);
         await CrashAsync();
@@ -114,6 +145,19 @@ public sealed class IsolationTests : LetterHost
     }
 
     private Task CrashAsync() => QuorateInMemory.ExpireSessionAsync(_host.Services.GetRequiredService<QuorateClient>());
+
+    private async Task CrashAndResumeAsync(int count)
+    {
+        int before = Sent.Length;
+        await CrashAsync();
+        await Wait.UntilAsync(() => Sent.Length > before);
+        await WaitUntilTakenAsync(count);
+        await Wait.UntilAsync(() =>
+        {
+            Clock.Advance(TimeSpan.FromSeconds(15));
+            return Sent.Length == before + count;
+        });
+    }
 
     private Task WaitUntilTakenAsync(int count) =>
         Wait.UntilAsync(async () => await Queue.ReadAllAsync().CountAsync(static item => item.State == WorkItemState.Taken) == count);
