@@ -5,7 +5,7 @@ namespace Quorate.Jobs;
 
 /// <summary>A change of what stored arguments mean.</summary>
 /// <param name="Text">The causes and their remedies.</param>
-/// <param name="IsRename">Whether the job has an unknown argument, and also lacks a required one.</param>
+/// <param name="IsRename">Whether the job has an argument that reaches no property, and also lacks a required one.</param>
 internal sealed record ArgumentChange(string Text, bool IsRename);
 
 /// <summary>Compares stored arguments with what a worker has made of them.</summary>
@@ -32,19 +32,38 @@ internal sealed class ArgumentComparison(ArgumentShape read, Dictionary<string, 
 
     private readonly HashSet<string> _stored = new(read.PathComparer);
     private readonly HashSet<string> _objects = new(read.PathComparer);
-    private readonly HashSet<string> _numbers = new(read.PathComparer);
+    private readonly Dictionary<string, ValueDigest> _values = new(read.PathComparer);
+
+    /// <summary>The stored properties that the type ignores, or keeps only as extension data.</summary>
+    private readonly HashSet<string> _unused = [];
+
+    /// <summary>The path that each polymorphic object would have under another declared type, and its actual path.</summary>
+    private readonly OrderedDictionary<string, string> _aliases = [];
 
     /// <summary>The unknown properties, and whether any of them has a value.</summary>
     private readonly Dictionary<string, bool> _unknown = [];
 
-    public static ArgumentChange? Find(byte[] bytes, JobTicket ticket, ArgumentShape read)
+    private bool _hasReferences;
+
+    /// <param name="bytes">The stored arguments.</param>
+    /// <param name="ticket">The ticket of the job.</param>
+    /// <param name="read">The shape of the deserialized arguments.</param>
+    /// <param name="roundTrip">Deserializes the bytes and serializes the result. It is null if the application accepts losses.</param>
+    public static ArgumentChange? Find(byte[] bytes, JobTicket ticket, ArgumentShape read, Func<byte[]>? roundTrip)
     {
         if (read.KindsAt("")!.SetEquals([Any]))
             return null; // the application's own serializer or converter decides what the bytes mean
+        var stored = Of(bytes, read, ticket.Shape ?? []);
+        var (altered, failure) = stored.TryFindAltered(roundTrip);
+        return stored.Describe(ticket.Loss, altered, failure);
+    }
+
+    private static ArgumentComparison Of(byte[] bytes, ArgumentShape read, Dictionary<string, string> written)
+    {
         using var json = JsonDocument.Parse(bytes, s_anySyntax);
-        var comparison = new ArgumentComparison(read, ticket.Shape ?? []);
+        var comparison = new ArgumentComparison(read, written);
         comparison.Visit(json.RootElement, "");
-        return comparison.Describe(ticket.Loss);
+        return comparison;
     }
 
     /// <summary>An integer that does not fit its new type is unreadable, so it needs no check here.</summary>
@@ -59,7 +78,37 @@ internal sealed class ArgumentComparison(ArgumentShape read, Dictionary<string, 
     private static string Sentence(IEnumerable<string> causes, string remedy) =>
         string.Join("; ", causes.Take(MaxDescribed)) is { Length: > 0 } text ? $"{text}. {remedy} " : "";
 
-    private ArgumentChange? Describe(string? loss)
+    /// <summary>References move values to other paths if the order of a collection changes, so such values are not compared.</summary>
+    private (string[] Paths, string? Failure) TryFindAltered(Func<byte[]>? roundTrip)
+    {
+        try
+        {
+            return (roundTrip is null || _hasReferences ? [] : FindAltered(roundTrip), null);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return ([], $"The arguments cannot be checked by serializing them again: {failure.Message}");
+        }
+    }
+
+    /// <summary>Lists the paths whose values a round trip changes, without those that differ each time, such as the current time.</summary>
+    private string[] FindAltered(Func<byte[]> roundTrip)
+    {
+        var result = Of(roundTrip(), read, written);
+        var omitted = written.Where(static one => one.Value != Any).Select(static one => one.Key);
+        string[] paths = [.. _values.Keys.Union(omitted, read.PathComparer).Where(path => IsData(path) && Differs(result, path))];
+        var again = paths.Length == 0 ? result : Of(roundTrip(), read, written);
+        return [.. paths.Where(path => !result.Differs(again, path))];
+    }
+
+    private bool IsData(string path) => written.GetValueOrDefault(path) != Computed && !read.Converted.Contains(path);
+
+    private bool IsComputed(string path) => read.KindsAt(path)?.Contains(Computed) == true;
+
+    private bool Differs(ArgumentComparison other, string path) =>
+        ValueDigest.Differ(_values.GetValueOrDefault(path), other._values.GetValueOrDefault(path));
+
+    private ArgumentChange? Describe(string? loss, string[] altered, string? failure)
     {
         // An unchanged type lacks the values that the serializer omits, so those matter only beside an unknown property.
         var unset = read.FindUnset(_stored.Contains).Where(one => _objects.Contains(one.Parent) && (!one.IsOmitted || _unknown.Count > 0));
@@ -76,7 +125,11 @@ internal sealed class ArgumentComparison(ArgumentShape read, Dictionary<string, 
                     + "[JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]."
             )
             + Sentence(
-                written.Select(one => DescribeChange(one.Key, one.Value)).OfType<string>(),
+                altered.Where(path => !IsComputed(path)).Select(static path => $"{NameOf(path)} is not read as it was enqueued"),
+                "Keep the constructors, initializers, comparers and discriminators that read it."
+            )
+            + Sentence(
+                written.Select(one => DescribeChange(Resolve(one.Key), one.Value)).OfType<string>(),
                 "Keep the types of properties, and the names and numbers of enum values and derived types."
             )
             + Sentence(
@@ -84,14 +137,22 @@ internal sealed class ArgumentComparison(ArgumentShape read, Dictionary<string, 
                     ? read.Unstored.Where(path => !written.ContainsKey(path)).Select(static path => $"the fields of {path} are not stored")
                     : [loss],
                 ArgumentLoss.Remedy
-            );
-        return text.Length == 0 ? null : new(text.TrimEnd(), IsRename: missing.Length > 0 && _unknown.Count > 0);
+            )
+            + failure;
+        bool hasOrphan = _unknown.Count > 0 || _unused.Count > 0 || altered.Any(IsComputed);
+        return text.Length == 0 ? null : new(text.TrimEnd(), IsRename: missing.Length > 0 && hasOrphan);
     }
+
+    /// <summary>Translates a path of the producer, whose property may have been declared as a base type or as a derived type.</summary>
+    private string Resolve(string path) =>
+        _aliases.Aggregate(path, (own, alias) =>
+            read.KindsAt(own) is null && own.StartsWith(alias.Key, StringComparison.Ordinal) ? alias.Value + own[alias.Key.Length..] : own
+        );
 
     private string? DescribeChange(string path, string kinds)
     {
         if (
-            kinds == Computed
+            kinds is Computed or ""
             || read.KindsAt(path) is not { } own
             || kinds.Split('|').All(kind => own.Any(other => KeepsMeaning(kind, other)))
         )
@@ -99,32 +160,51 @@ internal sealed class ArgumentComparison(ArgumentShape read, Dictionary<string, 
         if (_stored.Contains(path) || path.EndsWith("[]", StringComparison.Ordinal))
             return own.Count == 0 ? null : $"{path} was enqueued as {kinds}, but is now {string.Join('|', own)}";
 
-        // The name of an enum's value or a derived type matters only if its number was stored.
-        return path.LastIndexOf('=') is > 0 and var end && _numbers.Contains(path[..end])
+        // The name of an enum's value or a derived type matters only if its number was stored, or was omitted as zero.
+        return path.LastIndexOf('=') is > 0 and var end && HasNumber(path[..end], isZero: path[end..] == "=0")
             ? $"{path} was enqueued as {kinds}, but is now {(own.Count == 0 ? "undefined" : string.Join('|', own))}"
             : null;
     }
 
+    private bool HasNumber(string path, bool isZero) =>
+        _values.TryGetValue(path, out var values) ? values.HasNumbers || (isZero && read.Omits(path)) : isZero;
+
+    private ValueDigest ValuesAt(string path) => _values.TryGetValue(path, out var values) ? values : _values[path] = new();
+
     private void Visit(JsonElement json, string path)
     {
-        if (read.KindsAt(path) is not { } kinds)
+        if (read.KindsAt(path) is not { } kinds || (kinds.Contains(Any) && !kinds.Contains(Record)))
             return;
-        if (json.ValueKind == JsonValueKind.Number)
-            _numbers.Add(path);
-        else if (json.ValueKind == JsonValueKind.Array)
-            foreach (var item in json.EnumerateArray())
-                Visit(item, path + "[]");
-        else if (json.ValueKind == JsonValueKind.Object && !json.TryGetProperty("$ref", out _))
+        if (json.ValueKind == JsonValueKind.Array)
+            VisitItems(json.EnumerateArray(), path);
+        else if (json.ValueKind != JsonValueKind.Object)
+            ValuesAt(path).Add(json, isText: kinds.Contains(nameof(String)) || kinds.Contains(Computed));
+        else if (json.TryGetProperty("$ref", out _))
+            _hasReferences = true;
+        else
             VisitObject(json, path, kinds);
+    }
+
+    private void VisitItems(IEnumerable<JsonElement> items, string path)
+    {
+        var (values, itemPath) = (ValuesAt(path), path + "[]");
+        foreach (var item in items)
+        {
+            values.AddItem();
+            Visit(item, itemPath);
+        }
     }
 
     private void VisitObject(JsonElement json, string path, IReadOnlySet<string> kinds)
     {
         if (json.TryGetProperty("$values", out var values))
+        {
             Visit(values, path);
-        else if (kinds.Contains(Dictionary))
-            foreach (var entry in json.EnumerateObject())
-                Visit(entry.Value, path + "[]");
+            return;
+        }
+        ValuesAt(path).AddItem();
+        if (kinds.Contains(Dictionary))
+            VisitItems(json.EnumerateObject().Where(static entry => entry.Name != "$id").Select(static entry => entry.Value), path);
         else if (kinds.Contains(Record))
             VisitRecord(json, path);
     }
@@ -132,13 +212,7 @@ internal sealed class ArgumentComparison(ArgumentShape read, Dictionary<string, 
     private void VisitRecord(JsonElement json, string path)
     {
         string? name = read.DiscriminatorAt(path);
-        string own =
-            name is not null
-            && json.TryGetProperty(name, out var type)
-            && PathOfDerived(path, type) is var derived
-            && read.KindsAt(derived) is not null
-                ? derived
-                : path;
+        string own = name is not null && json.TryGetProperty(name, out var type) ? VisitDiscriminator(type, path, name) : path;
         _objects.Add(own);
         foreach (var property in json.EnumerateObject().Where(static property => property.Name != "$id"))
             VisitProperty(
@@ -148,12 +222,31 @@ internal sealed class ArgumentComparison(ArgumentShape read, Dictionary<string, 
             );
     }
 
+    /// <returns>The path of the object's properties.</returns>
+    private string VisitDiscriminator(JsonElement type, string path, string name)
+    {
+        ValuesAt(PathOf(path, name)).Add(type, isText: true);
+        string derived = PathOfDerived(path, type);
+        var (other, own) = read.KindsAt(derived) is null ? (derived, path) : (path, derived);
+        _aliases.TryAdd(PathOf(other, ""), PathOf(own, ""));
+        return own;
+    }
+
     private void VisitProperty(JsonElement value, string path, bool acceptsUnknown)
     {
         _stored.Add(path);
+        if (read.Ignored.Contains(path) || (acceptsUnknown && read.KindsAt(path) is null))
+            AddUnused(path);
         if (read.KindsAt(path) is not null)
             Visit(value, path);
         else if (!acceptsUnknown && written.GetValueOrDefault(path) != Computed)
             _unknown[path] = _unknown.GetValueOrDefault(path) || value.ValueKind != JsonValueKind.Null;
+    }
+
+    /// <summary>A value that was already computed or extension data for the producer has not lost its property.</summary>
+    private void AddUnused(string path)
+    {
+        if (written.Count == 0 || written.GetValueOrDefault(path, Computed) != Computed)
+            _unused.Add(path);
     }
 }

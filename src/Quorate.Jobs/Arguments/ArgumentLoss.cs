@@ -15,7 +15,8 @@ namespace Quorate.Jobs;
 internal sealed class ArgumentLoss
 {
     public const string Remedy =
-        "Keep data in public properties of types with value equality, or add a JsonConverter. Mark a field that may be lost with [JsonIgnore].";
+        "Keep data in public properties, or add a JsonConverter. Mark a field that may be lost with [JsonIgnore]. "
+        + "Copy an object that occurs twice. Give one from a static field an Equals that compares all its contents.";
 
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 

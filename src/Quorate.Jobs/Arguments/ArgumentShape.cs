@@ -47,6 +47,7 @@ internal sealed class ArgumentShape
         bool ignoresCase = serializer.GetJsonContract(type)?.Options.PropertyNameCaseInsensitive == true;
         _kinds = new(ignoresCase ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal);
         _discriminators = new(_kinds.Comparer);
+        (Ignored, Converted) = (new(_kinds.Comparer), new(_kinds.Comparer));
         Add(arguments, type, "");
     }
 
@@ -54,6 +55,12 @@ internal sealed class ArgumentShape
 
     /// <summary>Gets the paths of objects that have fields, none of which is stored.</summary>
     public HashSet<string> Unstored { get; } = [];
+
+    /// <summary>Gets the paths whose stored values the application discards.</summary>
+    public HashSet<string> Ignored { get; }
+
+    /// <summary>Gets the paths that a converter of the application writes. It may write one value in several ways.</summary>
+    public HashSet<string> Converted { get; }
 
     public static string PathOf(string parent, string name) => parent.Length == 0 ? name : $"{parent}.{name}";
 
@@ -82,6 +89,9 @@ internal sealed class ArgumentShape
     /// <summary>Gets the name of the property that selects the type at a path, or null if that type is not polymorphic.</summary>
     public string? DiscriminatorAt(string path) => _discriminators.GetValueOrDefault(path);
 
+    /// <summary>Determines whether the serializer omits a value at a path.</summary>
+    public bool Omits(string path) => _defaults.GetValueOrDefault(path).IsOmitted;
+
     /// <summary>Lists the required properties that hold null or zero, the paths of their objects, and whether the serializer omits such a value.</summary>
     /// <param name="isStored">Determines whether the JSON has a path.</param>
     public IEnumerable<(string Path, string Parent, bool IsOmitted)> FindUnset(Func<string, bool> isStored) =>
@@ -91,7 +101,8 @@ internal sealed class ArgumentShape
 
     public Dictionary<string, string> ToStored() =>
         _kinds
-            .Where(static one => one.Key.Length > 0 && one.Value.Count > 0)
+            .Where(static one => one.Key.Length > 0)
+            .OrderBy(static one => one.Value.Count == 0)
             .Take(MaxStoredPaths)
             .ToDictionary(static one => one.Key, static one => string.Join('|', one.Value));
 
@@ -154,6 +165,11 @@ internal sealed class ArgumentShape
         : InterfaceOf(collection.GetType(), typeof(ISet<>)) is null ? List
         : Set;
 
+    private static string KindOfScalar(object value) =>
+        value is Enum ? nameof(Enum)
+        : value is IComparable or Uri or byte[] && IsOfFramework(value.GetType()) ? value.GetType().Name
+        : Any;
+
     /// <summary>The serializer pushes the stored items, which reverses them.</summary>
     private static bool IsStack(Type? type) =>
         type is not null
@@ -169,7 +185,7 @@ internal sealed class ArgumentShape
             return;
         var contract = _serializer.GetJsonContract(Nullable.GetUnderlyingType(declared) ?? declared);
         if (contract is null or { Kind: JsonTypeInfoKind.None })
-            AddScalar(value, path, isConverted: false);
+            AddScalar(value, path, contract?.Converter);
         else if (!_visited.Add(value) || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
             return;
         else if (contract.Kind == JsonTypeInfoKind.Object)
@@ -178,15 +194,13 @@ internal sealed class ArgumentShape
             AddCollection(value, contract, path);
     }
 
-    private void AddScalar(object value, string path, bool isConverted)
+    private void AddScalar(object value, string path, JsonConverter? converter, bool isOfProperty = false)
     {
+        if (converter is not null && !IsOfFramework(converter.GetType()))
+            Converted.Add(path);
+        At(path).Add(isOfProperty && value is not Enum ? Any : KindOfScalar(value));
         if (value is not Enum member)
-        {
-            At(path)
-                .Add(!isConverted && value is IComparable or Uri or byte[] && IsOfFramework(value.GetType()) ? value.GetType().Name : Any);
             return;
-        }
-        At(path).Add(nameof(Enum));
         var type = member.GetType();
         Func<Enum, bool> isPart = type.IsDefined(typeof(FlagsAttribute)) ? member.HasFlag : member.Equals;
         At($"{path}={member:D}").UnionWith(Enum.GetNames(type).Where(name => isPart((Enum)Enum.Parse(type, name))));
@@ -230,6 +244,8 @@ internal sealed class ArgumentShape
     private void AddProperty(object owner, JsonTypeInfo contract, JsonPropertyInfo property, string parent)
     {
         string path = PathOf(parent, property.Name);
+        if (property is { Get: null, Set: null })
+            Ignored.Add(path);
         if (property.IsExtensionData || property.Get is null)
         {
             At(property.IsExtensionData ? parent : path).Add(Any);
@@ -241,10 +257,10 @@ internal sealed class ArgumentShape
             return;
         }
         object? value = property.Get(owner);
-        if (value is null || IsUninitialized(value))
+        if (!_defaults.ContainsKey(path) && (value is null || IsUninitialized(value)))
             _defaults[path] = (parent, contract, property, IsOmitted(owner, contract, property, value));
         if (value is not null && property.CustomConverter is not null)
-            AddScalar(value, path, isConverted: true);
+            AddScalar(value, path, property.CustomConverter, isOfProperty: true);
         else
             Add(value, property.PropertyType, path);
     }
@@ -255,6 +271,8 @@ internal sealed class ArgumentShape
         if (contract.Kind == JsonTypeInfoKind.Dictionary)
         {
             At(path).Add(Dictionary);
+            if ((value as IDictionary)?.Keys.Cast<object>().FirstOrDefault() is { } key)
+                At(PathOf(path, "keys[]")).Add(KindOfScalar(key));
             foreach (object? entry in (value as IDictionary)?.Values ?? Array.Empty<object>())
                 Add(entry, element.GenericTypeArguments.LastOrDefault() ?? element, path + "[]");
             return;

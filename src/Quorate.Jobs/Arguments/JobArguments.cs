@@ -38,7 +38,8 @@ internal sealed class JobArguments(JobStore store)
         try
         {
             var arguments = Serializer.Deserialize<T>(new(bytes)) ?? throw new FormatException("The value is null.");
-            return (arguments, ArgumentComparison.Find(bytes, ticket, new ArgumentShape(Serializer, arguments, typeof(T))));
+            var shape = new ArgumentShape(Serializer, arguments, typeof(T));
+            return (arguments, ArgumentComparison.Find(bytes, ticket, shape, Serializer.IsLossless ? RoundTrip : null));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -48,6 +49,9 @@ internal sealed class JobArguments(JobStore store)
                 Bytes = bytes,
             };
         }
+
+        // A separate copy keeps getters with side effects away from the handler's arguments.
+        byte[] RoundTrip() => Serialize(Serializer.Deserialize<T>(new(bytes)));
     }
 
     private byte[] Serialize<T>(T arguments)

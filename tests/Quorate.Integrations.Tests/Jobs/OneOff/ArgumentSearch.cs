@@ -44,7 +44,10 @@ public sealed class ArgumentSearch : JobHost
         var kinds = (draft.Old?.Kind, draft.New?.Kind);
         bool isRename = (draft.Change == Change.Rename && hasValue) || Redefinitions.Renames.Any(one => one == kinds);
         bool hasNewMeaning =
-            isRename || draft.Change is Change.AddRequired or Change.InsertEnumValue || (draft.Change == Change.Remove && hasValue);
+            isRename
+            || Redefinitions.Changes.Any(one => one == kinds)
+            || draft.Change is Change.AddRequired or Change.InsertEnumValue
+            || (draft.Change == Change.Remove && hasValue);
         if (reports is "")
         {
             Assert.Equal(change.Expected, seen);
