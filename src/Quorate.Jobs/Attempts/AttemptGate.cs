@@ -41,14 +41,15 @@ internal sealed class AttemptGate
         }
 
         /// <summary>Leaves the gate, and waits for the turn.</summary>
-        public async Task<bool> TryTakeTurnAsync(TimeSpan timeout, CancellationToken cancellationToken)
+        public async Task TakeTurnAsync(CancellationToken cancellationToken)
         {
             Leave();
             Interlocked.Increment(ref gate._waiting);
             try
             {
                 gate._asked.Raise();
-                return HasTurn = await gate._turn.WaitAsync(timeout, cancellationToken).ConfigureAwait(false);
+                await gate._turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+                HasTurn = true;
             }
             finally
             {

@@ -8,9 +8,6 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
 {
     private const long WarningIntervalMillis = 60_000;
 
-    /// <summary>A last attempt then returns to its queue, so that another instance can take it.</summary>
-    private static readonly TimeSpan s_maxTurnWait = TimeSpan.FromSeconds(30);
-
     private long _nextWarning;
 
     private enum Start
@@ -109,18 +106,14 @@ internal abstract class AttemptRunner(JobDefinition job, JobInstance instance, T
     private async Task TakeTurnAsync(Attempt attempt, CancellationToken token)
     {
         attempt.Admission.StartLimit(attempt.Closure, time);
-        await attempt.Admission.TryTakeTurnAsync(Timeout.InfiniteTimeSpan, token).ConfigureAwait(false);
+        await attempt.Admission.TakeTurnAsync(token).ConfigureAwait(false);
         await attempt.Admission.EnterAsync(token).ConfigureAwait(false);
     }
 
     /// <summary>The last attempt of a suspect gets a full turn, and tries to run alone.</summary>
     private async Task IsolateAsync(Attempt attempt, CancellationToken token)
     {
-        if (!await attempt.Admission.TryTakeTurnAsync(s_maxTurnWait, token).ConfigureAwait(false))
-        {
-            Warn("waits for its turn", attempt, "Crashes have interrupted it twice in a row, and another such job is running.");
-            throw new JobDeferredException(static _ => Task.CompletedTask);
-        }
+        await attempt.Admission.TakeTurnAsync(token).ConfigureAwait(false);
         await attempt.Admission.CloseAsync(token).ConfigureAwait(false);
         attempt.Admission.StartLimit(attempt.Closure, time);
         instance.Logger.LogWarning(

@@ -70,22 +70,6 @@ public sealed class IsolationTests : LetterHost
         Assert.Equal(QuorateJobState.DeadLetter, (await Jobs.GetStatusAsync(culprit))!.State);
     }
 
-    [Fact, Trait("Tier", "Full")]
-    public async Task A_last_attempt_that_waits_too_long_for_its_turn_is_left_to_another_instance()
-    {
-        await StartWithAsync(3, Ada, Bob);
-        await CrashAsync();
-        await Wait.UntilAsync(() => Sent.Length == 4);
-        await CrashAsync();
-        await Wait.UntilAsync(() => Sent.Length == 5);
-        await WaitUntilTakenAsync(2);
-
-        await StartSenderAsync();
-
-        await Wait.UntilAsync(() => Sent.Length == 6 && Log.Contains("waits for its turn"));
-        await EndAsync();
-    }
-
     [Fact]
     public async Task A_last_attempt_holds_back_others_for_a_time_that_doubles_until_the_job_is_a_dead_letter()
     {
