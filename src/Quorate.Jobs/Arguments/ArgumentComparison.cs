@@ -38,7 +38,7 @@ internal sealed class ArgumentComparison(ArgumentShape read, Dictionary<string, 
     private readonly HashSet<string> _unused = [];
 
     /// <summary>The path that each polymorphic object would have under another declared type, and its actual path.</summary>
-    private readonly OrderedDictionary<string, string> _aliases = [];
+    private readonly List<KeyValuePair<string, string>> _aliases = [];
 
     /// <summary>The unknown properties, and whether any of them has a value.</summary>
     private readonly Dictionary<string, bool> _unknown = [];
@@ -228,7 +228,9 @@ internal sealed class ArgumentComparison(ArgumentShape read, Dictionary<string, 
         ValuesAt(PathOf(path, name)).Add(type, isText: true);
         string derived = PathOfDerived(path, type);
         var (other, own) = read.KindsAt(derived) is null ? (derived, path) : (path, derived);
-        _aliases.TryAdd(PathOf(other, ""), PathOf(own, ""));
+        string prefix = PathOf(other, "");
+        if (!_aliases.Exists(alias => alias.Key == prefix))
+            _aliases.Add(new(prefix, PathOf(own, "")));
         return own;
     }
 
