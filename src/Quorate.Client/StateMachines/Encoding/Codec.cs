@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 
 namespace Quorate.Client.StateMachines;
@@ -35,6 +36,13 @@ internal abstract class Codec(Type type)
     public static Utf8JsonReader Read(ReadOnlySpan<byte> bytes) => new(bytes, new JsonReaderOptions { MaxDepth = int.MaxValue });
 
     public static Type? DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : null;
+
+    /// <summary>The fields of such a type differ between releases of .NET, or refer to resources of one process.</summary>
+    public static bool IsOpaque(Type type) =>
+        type.Assembly == typeof(QuorateClient).Assembly
+        || type.Namespace?.Split('.')[0] is "System" or "Microsoft"
+            && !type.IsAssignableTo(typeof(ITuple))
+            && DefinitionOf(type) != typeof(KeyValuePair<,>);
 
     /// <summary>Determines whether the current value can be dropped by a class of any release that does not have its field.</summary>
     public static bool IsEmpty(in Utf8JsonReader json) =>

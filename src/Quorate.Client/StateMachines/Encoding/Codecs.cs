@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 
 namespace Quorate.Client.StateMachines;
 
@@ -51,13 +50,6 @@ internal sealed class Codecs(Assembly home, bool acceptsViews)
         return codec;
     }
 
-    /// <summary>The fields of such a type differ between releases of .NET, or refer to resources of one process.</summary>
-    public static bool IsOpaque(Type type) =>
-        type.Assembly == typeof(QuorateClient).Assembly
-        || type.Namespace?.Split('.')[0] is "System" or "Microsoft"
-            && !type.IsAssignableTo(typeof(ITuple))
-            && Codec.DefinitionOf(type) != typeof(KeyValuePair<,>);
-
     private Codec? FindCollection(Type type, string place)
     {
         if (type.IsVariableBoundArray)
@@ -88,7 +80,7 @@ internal sealed class Codecs(Assembly home, bool acceptsViews)
     /// <summary>Registers the codec before it looks at the fields, which may refer to the same type.</summary>
     private Codec CreateObject(Type type, string place, bool isExact)
     {
-        if (IsOpaque(type) || type.IsPointer || (!type.IsInterface && ObjectCodec.WithBaseTypes(type).Any(IsOpaque)))
+        if (Codec.IsOpaque(type) || type.IsPointer || (!type.IsInterface && ObjectCodec.WithBaseTypes(type).Any(Codec.IsOpaque)))
             throw new NotSupportedException(
                 $"The {place} uses the type {type}, which cannot be copied. Use only your own data types, numbers, strings, times, "
                     + "arrays, and collections such as List, Dictionary and HashSet. Locks and concurrent collections are not needed, "

@@ -59,7 +59,7 @@ internal sealed record CommandSchema(List<Dictionary<string, SchemaMember>> Node
             { IsEnum: true } => "enum",
             _ when ScalarCodecs.Find(type) is not null => type.Name,
             { IsArray: true } => $"{(type.IsSZArray ? "list" : $"array{type.GetArrayRank()}")}<{NameOf(type.GetElementType()!)}>",
-            _ when Codecs.IsOpaque(type) => $"{KindOf(type)}<{string.Join(',', type.GenericTypeArguments.Select(NameOf))}>",
+            _ when Codec.IsOpaque(type) => $"{KindOf(type)}<{string.Join(',', type.GenericTypeArguments.Select(NameOf))}>",
             _ => type.IsValueType ? "struct" : "object",
         };
 

@@ -43,7 +43,7 @@ internal sealed class StaticObjects(Type machine, ObjectCodec[] objects)
             isCertain
         );
 
-    private static bool IsLibraryType(Type type) => Codecs.IsOpaque(type) || type.Assembly == typeof(object).Assembly;
+    private static bool IsLibraryType(Type type) => Codec.IsOpaque(type) || type.Assembly == typeof(object).Assembly;
 
     private static ObjectCodec? Find(ObjectCodec[] codecs, Type declared) =>
         IsLibraryType(declared) ? null : Array.Find(codecs, codec => declared.IsAssignableFrom(codec.Type));
