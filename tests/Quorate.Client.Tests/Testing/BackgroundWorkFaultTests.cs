@@ -100,6 +100,9 @@ public class BackgroundWorkFaultTests
             using var host = builder.Build();
             await host.StartAsync();
             await Wait.UntilAsync(() => rounds.Count >= 10);
+            var counter = cluster.ConnectWithoutFaults().GetCounter("c");
+            for (int i = 0; i < 20; i++)
+                await counter.AddAsync(1); // outlasts the calls that take the grant away, however busy the machine is
             await host.StopAsync();
         });
         Assert.Contains("lost its grant, and had not ended 3 s later", failure.Message, StringComparison.Ordinal);
@@ -158,9 +161,21 @@ public class BackgroundWorkFaultTests
         await leading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
-    private sealed class DeafLeader(IHostApplicationLifetime lifetime, ConcurrentQueue<int> rounds) : BackgroundService
+    private sealed class DeafLeader(IHostApplicationLifetime lifetime, ConcurrentQueue<int> rounds) : IHostedService
     {
-        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        private Task _running = Task.CompletedTask;
+
+        /// <summary>Starts at once. A <see cref="BackgroundService"/> never runs if it loses its grant before it gets a thread.</summary>
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            _running = RunAsync();
+            return Task.CompletedTask;
+        }
+
+        public async Task StopAsync(CancellationToken cancellationToken) =>
+            await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        private async Task RunAsync()
         {
             for (; ; rounds.Enqueue(0))
                 await Task.Delay(10, lifetime.ApplicationStopping);

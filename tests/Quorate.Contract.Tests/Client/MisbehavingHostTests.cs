@@ -92,7 +92,9 @@ public sealed class MisbehavingHostTests
         var map = other.GetMap<string, byte[]>("a");
         await application.RunAsync("set a first");
         await application.MisbehaveAsync(Misbehavior.BlockedPool);
+        cluster[0].Pause(); // an answer that arrives before the caller awaits it would need no thread
         await application.RunAsync("register a");
+        cluster[0].Resume();
         await Wait.UntilAsync(() => map.ContainsKeyAsync("registered"));
 
         await application.RunAsync("cancel");

@@ -47,7 +47,13 @@ public abstract class ServerProcess(string directory, int id, int port) : IDispo
     }
 
     /// <summary>Suspends the process with SIGSTOP. Its connections stay open.</summary>
-    public void Pause() => Process.Signal(ChildProcess.SigStop);
+    /// <remarks>The other threads keep serving until one of them has taken the signal, which takes a while on a busy machine.</remarks>
+    public void Pause()
+    {
+        Process.Signal(ChildProcess.SigStop);
+        if (OperatingSystem.IsLinux())
+            Wait.Until(() => Process.HasExited || File.ReadAllText($"/proc/{Process.Pid}/stat").Split(") ")[^1] is ['T' or 't', ..]);
+    }
 
     /// <summary>Continues a paused process.</summary>
     public void Resume() => Process.Signal(ChildProcess.SigCont);
