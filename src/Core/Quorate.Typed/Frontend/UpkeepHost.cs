@@ -7,7 +7,8 @@ namespace Quorate.Typed;
 /// <summary>Connects the upkeep of a partition's rows to its member's budgets and clock.</summary>
 internal sealed class UpkeepHost(SessionHost sessions, ClientMemory memory, ICluster cluster) : IUpkeepHost
 {
-    public RulesLevel AnnouncedLevel => cluster.Rules.InternalLevel;
+    /// <summary>Gets the level of clients while memory is short, because their refused writes cannot raise it (upgrades.md §1).</summary>
+    public RulesLevel AnnouncedLevel => HasHeadroom ? cluster.Rules.InternalLevel : cluster.Rules.Level;
 
     public long BudgetShare => sessions.Memory?.Account.ShareOf(sessions) ?? MemoryLimits.Max;
 
