@@ -115,6 +115,8 @@ internal sealed partial class Member : IMeshHandler
 
     public bool Admits(ReplicaId peer, ulong directory) => _kind.Admits(peer, directory) && !IsReplaced(peer, directory);
 
+    public bool AssignsIds => Managed is not null;
+
     public bool IsReplaced(ReplicaId peer, ulong directory) => Managed?.IsReplaced(peer, directory) == true;
 
     public ClusterClaim Describe(ClusterClaim claim) => _formation?.OtherClusters.Describe(claim) ?? claim;

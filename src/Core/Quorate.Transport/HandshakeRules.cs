@@ -21,6 +21,8 @@ internal static class HandshakeRules
         int self = own.Self.Value;
         if (theirs.Format > own.FormatNumber)
             return (RefusalReason.NewerFormat, $"it uses format {theirs.Format}, but member {self} supports at most {own.FormatNumber}");
+        if (theirs.Target != own.Self && handler.AssignsIds) // the caller may be this member, which dials its predecessor
+            return (RefusalReason.WrongTarget, $"it dialed member {theirs.Target.Value}, whose address now belongs to member {self}");
         if (theirs.Id == own.Self)
             return (
                 RefusalReason.DuplicateId,
@@ -37,6 +39,10 @@ internal static class HandshakeRules
             : handler.IsReplaced(theirs.Id, theirs.Directory) ? (RefusalReason.WrongTarget, "it " + Replaced)
             : default;
     }
+
+    /// <summary>Returns the severity of a refusal. Where the cluster assigns the ids, addresses and ids routinely change owners.</summary>
+    public static Severity SeverityOf(RefusalReason reason, IMeshHandler handler) =>
+        reason == RefusalReason.WrongTarget && handler.AssignsIds ? Severity.Info : Severity.Warning;
 
     /// <summary>Returns why a response is not that of the dialed member, or <see langword="null"/>.</summary>
     public static string? ValidateWelcome(MeshIdentity own, Peer peer, in HandshakeMessage theirs, IMeshHandler handler, long now) =>

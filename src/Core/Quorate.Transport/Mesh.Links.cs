@@ -107,7 +107,7 @@ internal sealed partial class Mesh
         var refusal = Refusal.Read(body, peer.Id);
         if (refusal is var (reason, text, claim))
         {
-            Refused(peer.Name, $"refuses this member: {text}");
+            Refused(peer.Name, $"refuses this member: {text}", HandshakeRules.SeverityOf(reason, _handler));
             peer.SetDownReason(
                 new(reason == RefusalReason.DuplicateId ? CloseKind.DuplicateMember : CloseKind.Rejected, $"it refuses this member: {text}")
             );
@@ -121,10 +121,10 @@ internal sealed partial class Mesh
         _nextWake = Peer.Soon;
     }
 
-    private void Refused(string about, string reason)
+    private void Refused(string about, string reason, Severity level = Severity.Warning)
     {
         Refusals++;
-        _eventLog.Log(Severity.Warning, about, reason);
+        _eventLog.Log(level, about, reason);
     }
 
     private void Disconnect(Peer peer)
@@ -180,7 +180,7 @@ internal sealed partial class Mesh
     private void Refuse(IncomingLink link, RefusalReason reason, string text)
     {
         var theirs = link.RemoteHandshake;
-        Refused(theirs.Id.IsNone ? link.Host : NameOf(theirs.Id), "was refused: " + text);
+        Refused(theirs.Id.IsNone ? link.Host : NameOf(theirs.Id), "was refused: " + text, HandshakeRules.SeverityOf(reason, _handler));
         if (HandshakeRules.AreDifferentClusters(_identity.ClusterId, theirs.Cluster))
             _handler.OnOtherCluster(ReplicaId.None, theirs.Address, new ClusterClaim(theirs.Id, theirs.Cluster));
         var claim = new ClusterClaim(

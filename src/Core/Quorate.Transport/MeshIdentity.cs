@@ -67,6 +67,9 @@ internal interface IMeshHandler
     /// <summary>Determines whether the process that is linked under an id is known to run on an older copy of its directory.</summary>
     bool IsOlderCopy(ReplicaId peer) => false;
 
+    /// <summary>Gets whether the cluster assigns the member ids, so that a replacement at a member's address has another id.</summary>
+    bool AssignsIds => false;
+
     /// <summary>Determines whether a member id has passed to another directory for good (joining.md §4.1).</summary>
     bool IsReplaced(ReplicaId peer, ulong directory) => false;
 
