@@ -5,6 +5,8 @@ internal static class ClosingReasons
 {
     public const string HandshakeTimeout = "it did not open a session in time";
     public const string NotServing = "this member is not serving";
+    public const string AwaitsOldLocks =
+        ": after a restore or a recovery, clients are admitted when the old locks have timed out, which takes 40 s by default";
     public const string NeedsQuorum = "this member is in read-only mode, which the client has not enabled";
     public const string ReplicatedSession =
         "this member is in read-only mode, and its session needs a quorum: "

@@ -29,7 +29,8 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     public bool IsCatchingUp => !_caughtUpOnce && HasProof;
 
     public string NotServingReason =>
-        context.Mesh.Partition == 0 ? ClosingReasons.NotServing : $"partition {context.Mesh.Partition} is not serving at this member";
+        (context.Mesh.Partition == 0 ? ClosingReasons.NotServing : $"partition {context.Mesh.Partition} is not serving at this member")
+        + (context.Table.HoldBack is null ? "" : ClosingReasons.AwaitsOldLocks);
 
     public long NextWake =>
         !Serving
