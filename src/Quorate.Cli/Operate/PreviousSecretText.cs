@@ -14,8 +14,7 @@ internal static class PreviousSecretText
         + m.PreviousSecretConnections switch
         {
             null => m.Linked ? "unknown (no previousSecret, or an older release)" : "unknown (not connected)",
-            1 => "1 connection",
-            var count => string.Create(CultureInfo.InvariantCulture, $"{count:#,0} connections"),
+            { } count => StatusText.Count(count, "connection"),
         }
         + (m.PreviousSecretUsedAt is { } at ? string.Create(CultureInfo.InvariantCulture, $", last login {at.UtcDateTime:u}") : "");
 }

@@ -22,10 +22,10 @@ internal static class StatusText
         {
             yield return (
                 "registers",
-                $"{Text(s.Nodes)} stored on this member, {Text(s.DataBytes)} bytes; "
-                    + $"{Text(s.Applied)} records written, storage {s.Storage}"
+                $"{Text(s.Nodes)} stored on this member, {Count(s.DataBytes, "byte")}; "
+                    + $"{Count(s.Applied, "record")} written, storage {s.Storage}"
             );
-            yield return ("group", $"membership changed {Text(s.Epoch)} times{(s.Change.Length > 0 ? "; " + s.Change : "")}");
+            yield return ("group", $"membership changed {Count(s.Epoch, "time")}{(s.Change.Length > 0 ? "; " + s.Change : "")}");
             yield return ("cluster", VersionOf(s, verbose));
             yield break;
         }
@@ -39,14 +39,14 @@ internal static class StatusText
         );
         yield return (
             "clients",
-            $"{Text(s.Connections)} connections to {s.ZooKeeper}, {Text(s.Watches)} watches; "
-                + $"{Text(s.Sessions)} sessions in the cluster"
+            $"{Count(s.Connections, "connection")} to {s.ZooKeeper}, {Count(s.Watches, "watch", "watches")}; "
+                + $"{Count(s.Sessions, "session")} in the cluster"
         );
         if (PreviousSecretText.Of(s.Members) is { } previous)
             yield return ("previous secret", previous);
         if (s.DefaultGroupBytes is { } inDefault)
             yield return ("data", DataOf(s, inDefault) + (s.Serving ? "" : " (may be incomplete while this member is not serving)"));
-        yield return ("tree", $"{Text(s.Nodes)} znodes, {Text(s.DataBytes)} bytes");
+        yield return ("tree", $"{Count(s.Nodes, "znode")}, {Count(s.DataBytes, "byte")}");
         if (s.CertificateExpiry is { } expiry)
             yield return ("TLS", CertificateOf(s, expiry));
         if (s.Rollback is { } rollback)
@@ -199,7 +199,7 @@ internal static class StatusText
     }
 
     private static string DamageOf(MemberStatus s) =>
-        s.Damaged > 0 ? $", DAMAGED: {Text(s.Damaged)} entries, up to index {s.DamagedHighest}" : "";
+        s.Damaged > 0 ? $", DAMAGED: {Count(s.Damaged, "entry", "entries")}, up to index {s.DamagedHighest}" : "";
 
     private static string VersionOf(MemberStatus s, bool verbose)
     {
@@ -214,6 +214,10 @@ internal static class StatusText
 
     /// <summary>Returns whether the protocol has a leader to show. Totem's nominal leader only runs cluster-wide tasks.</summary>
     private static bool HasLeader(MemberStatus s) => s.Protocol is not ("totem" or "caspaxos") && !IsStandaloneRing(s);
+
+    /// <summary>Formats a number with a noun in the singular or the plural.</summary>
+    public static string Count(long number, string noun, string? plural = null) =>
+        $"{Text(number)} {(number == 1 ? noun : plural ?? noun + "s")}";
 
     private static string Text(long number) => number.ToString("#,0", CultureInfo.InvariantCulture);
 

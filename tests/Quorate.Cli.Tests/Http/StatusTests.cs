@@ -20,6 +20,10 @@ public class StatusTests
             );
             Assert.Equal(("ok", 1, 2, 5), (status.Level, status.MayFail, status.VotersNeeded, status.Nodes));
             Assert.Null(StatusText.Hint(status));
+            Assert.Contains(
+                ("clients", $"1 connection to {status.ZooKeeper}, 2 watches; 1 session in the cluster"),
+                StatusText.About(status with { Connections = 1, Watches = 2, Sessions = 1 }, verbose: false)
+            );
         }
         int leader = (await cluster.WaitForStatusAsync(1, s => s.Leader > 0)).Leader,
             gone = (leader % 3) + 1;
