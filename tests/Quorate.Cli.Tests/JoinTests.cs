@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Quorate.Shell;
 
 namespace Quorate.Cli.Tests;
@@ -193,6 +194,43 @@ public sealed class JoinTests : IAsyncLifetime
             await survivor.StatusAsync() is { Members: [{ Voter: true }, { Voter: true }], Level: "ok" }
         );
         Assert.Equal(lost[1].Options.Id, successor.Options.Id);
+    }
+
+    [Fact]
+    public async Task A_recovery_suggests_no_id_and_the_clients_learn_why_they_must_wait()
+    {
+        var lost = Start(0, static o => o.Voters = 1);
+        await _cluster.WaitUntilReadyAsync(lost);
+        await lost.StopAsync();
+
+        string advice = TestedCommand.Run("recover", "--data", lost.Options.Data, "--yes").AssertSuccess();
+
+        Assert.Contains("Start this instance with its usual settings", advice);
+        Assert.DoesNotContain("--id", advice);
+        var recovered = Start(0, static o => o.Voters = 1);
+        await _cluster.WaitUntilAsync(() => _cluster.Log.Contains("clients are refused for"));
+        await using var client = QuorateClient.Create(recovered.ZooKeeper + ";sessionTimeout=1s");
+        await _cluster.WaitUntilAsync(async () =>
+            (await Assert.ThrowsAsync<QuorateUnavailableException>(IncrementAsync)).Message.Contains("after a restore or a recovery")
+        );
+
+        async Task IncrementAsync() => await client.GetCounter("visits").IncrementAsync();
+    }
+
+    [Fact]
+    public async Task A_replacement_at_the_address_of_a_lost_member_causes_no_warning_about_a_refusal()
+    {
+        QuorateMember[] members = [.. Enumerable.Range(0, 3).Select(index => Start(index, static o => o.Voters = 3))];
+        await _cluster.WaitUntilReadyAsync(members);
+        await members[2].StopAsync();
+
+        var replacement = Start(2, o => (o.Voters, o.Data) = (3, _cluster.PathOf("empty")));
+
+        await _cluster.WaitUntilReadyAsync(replacement);
+        await _cluster.WaitUntilAsync(() => _cluster.Log.Contains($"whose address now belongs to member {replacement.Options.Id}"));
+        Assert.All(_cluster.Log.GetSnapshot().Where(static line => line.Id.Id == (int)LogEvent.MemberRefused), static line =>
+            Assert.Equal(LogLevel.Information, line.Level)
+        );
     }
 
     [Fact]

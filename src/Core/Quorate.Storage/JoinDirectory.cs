@@ -42,7 +42,10 @@ internal sealed class JoinDirectory : IDisposable
     /// <summary>Gets the encoded clusters that the instance knows of, or no bytes. They outlast its directory id (joining.md §3.1).</summary>
     public byte[] KnownClusters { get; private set; } = [];
 
-    private string Path => StorePaths.Join(_root, "join");
+    private string Path => PathIn(_root);
+
+    /// <summary>Determines whether an instance that joins by itself has used a data directory.</summary>
+    public static bool Exists(IDisk disk, StorageOptions options) => disk.Exists(PathIn(StorePaths.Root(options)));
 
     /// <summary>Opens the directory, and sets the data of a removed member aside. It stays locked until there is an <see cref="Id"/>.</summary>
     /// <exception cref="StorageRefusal">The directory is in use, or its identity cannot be read.</exception>
@@ -187,6 +190,8 @@ internal sealed class JoinDirectory : IDisposable
         _disk.Rename(StorePaths.Identity(_root), FormerIdentity(directory));
         _disk.SyncDirectory(_root);
     }
+
+    private static string PathIn(string root) => StorePaths.Join(root, "join");
 
     private string FormerIdentity(ulong directory) =>
         StorePaths.FormerIdentity(_root, System.IO.Path.GetFileName(StorePaths.Folder(_root, directory)));

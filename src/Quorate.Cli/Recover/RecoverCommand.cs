@@ -197,7 +197,7 @@ internal static class RecoverCommand
         while (!cluster.Poll(BootClock.Now()))
             wakeup.WaitOne(10);
         marker.Clear(disk);
-        Console.WriteLine(RecoverText.Done(survivor, cluster));
+        Console.WriteLine(RecoverText.Done(survivor, cluster, JoinDirectory.Exists(disk, options)));
         return 0;
     }
 

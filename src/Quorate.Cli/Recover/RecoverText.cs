@@ -95,13 +95,19 @@ internal static class RecoverText
                 + "Do so even if those members have run since they were lost. Move their old directories away, because they may have newer writes."
             : "";
 
-    public static string Done(Survivor survivor, NewCluster cluster) =>
+    private static string StartMembers(Survivor survivor, bool joins) =>
+        joins
+            ? "Start this instance with its usual settings." + StartOthers(survivor)
+            : $"Start member {survivor.Self.Value} as usual:\n    {Serve(survivor)} --zookeeper HOST:PORT --http HOST:PORT"
+                + StartOthers(survivor);
+
+    /// <param name="joins">Whether the member is one of identical instances, which are started without an id.</param>
+    public static string Done(Survivor survivor, NewCluster cluster, bool joins) =>
         string.Create(
             CultureInfo.InvariantCulture,
             $"""
 
-            Cluster 0x{cluster.ClusterId:x} was created. Start member {survivor.Self.Value} as usual:
-                {Serve(survivor)} --zookeeper HOST:PORT --http HOST:PORT{StartOthers(survivor)}
+            Cluster 0x{cluster.ClusterId:x} was created. {StartMembers(survivor, joins)}
             To undo this, stop the member and restore the old data. If the new cluster has served, its writes are then lost, and you must recover
             that data again with --above TOKEN before you start the member, because the old cluster would issue lower tokens:
                 {SuggestedCommand.Of($"mv {cluster.Former} {Path.Join(Path.GetDirectoryName(cluster.Former), "identity")}")}

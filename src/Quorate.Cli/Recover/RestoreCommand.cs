@@ -106,31 +106,14 @@ internal static class RestoreCommand
 
     private static void Print(ClusterRestore restore, BackupContents contents, ulong cluster)
     {
-        var settings = restore.Settings;
-        string? storage = settings.Storage == "disk" ? null : settings.Storage;
-        string? protocol = restore.ProtocolFor(contents) == BootstrapRecord.Raft ? null : contents.Header.Protocol;
-        string data = restore.Target.Data;
-        string others =
-            settings.ParseMembers().Count == 1
-                ? ""
-                : "\nStart the other members with EMPTY data directories:\n    "
-                    + SuggestedCommand.Of(
-                        $"quorate serve --id N --data DIR --members {settings.Members} --protocol {protocol} --storage {storage}"
-                    );
-        string start =
-            settings.Join.Length > 0
-                ? SuggestedCommand.Of($"quorate serve --join {settings.Join} --cluster-name {settings.ClusterName} --data {data}")
-            : settings.Compatibility.DataDir.Length == 0 ? SuggestedCommand.Of($"quorate serve --data {data} --storage {storage}") + others
-            : "quorate serve --zoo-cfg FILE --import\nStart any other members in the same way, after moving their quorate directories away.";
         Console.WriteLine(
             $"""
             Restored this backup as the new cluster {ClusterIds.Format(cluster)}:
             {BackupVerifyCommand.Describe(contents)}
 
             Keep the old data directories, which may have newer writes. Copy a disposable one before you stop its member.
-            Make sure that no member of the old cluster is running. Then start member {settings.Id}:
-                {start}
-            If your application embeds the member, start it with this data directory instead.
+            Make sure that no member of the old cluster is running.
+            {StartText(restore, contents)}
 
               - Clients are refused until old locks have timed out: for maxSessionTimeout (40 s by default), or --max-lease if longer.
               - {RecoverText.LogPositions}
@@ -139,6 +122,32 @@ internal static class RestoreCommand
         );
         if (contents.Groups.Any(static g => g.Storage == GroupRow.Memory))
             Console.WriteLine("  - Gossip and memory groups are loaded once. A restart loses them until another member has a copy.");
+    }
+
+    /// <summary>Describes how to start the new cluster. Without its settings, the command cannot know how the members find each other.</summary>
+    private static string StartText(ClusterRestore restore, BackupContents contents)
+    {
+        var settings = restore.Settings;
+        string? storage = settings.Storage == "disk" ? null : settings.Storage;
+        string? protocol = restore.ProtocolFor(contents) == BootstrapRecord.Raft ? null : contents.Header.Protocol;
+        string serve = SuggestedCommand.Of($"quorate serve --data {restore.Target.Data} --storage {storage}");
+        if (settings.Join.Length == 0 && settings.Compatibility.DataDir.Length > 0)
+            return $"""
+                Then start member {settings.Id}:
+                    quorate serve --zoo-cfg FILE --import
+                Start any other members in the same way, after moving their quorate directories away.
+                """;
+        if (settings.Join.Length == 0 && settings.ParseMembers().Count > 1)
+            return $"""
+                Then start member {settings.Id} with this data directory, in your application or with:
+                    {serve}
+                Start the other members with EMPTY data directories:
+                    {SuggestedCommand.Of(
+                    $"quorate serve --id N --data DIR --members {settings.Members} --protocol {protocol} --storage {storage}"
+                )}
+                """;
+        string usual = "Then start one instance with this data directory and its usual settings, and any others with EMPTY directories.";
+        return settings.Join.Length > 0 ? usual : $"{usual}\nFor a single server, that is:\n    {serve}";
     }
 
     private static void PrintJson(ClusterRestore restore, BackupContents contents, ulong cluster) =>
