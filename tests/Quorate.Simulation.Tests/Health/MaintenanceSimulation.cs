@@ -82,6 +82,11 @@ internal sealed class MaintenanceSimulation
         && member.Member.Health.Survey.OfRoot().Replicas.All(static r => r.Condition == ReplicaCondition.Current)
         && ClusterHealth.Of(member.Member).Groups.All(static g => g.Trouble.Length == 0);
 
+    /// <summary>Determines whether a member's status level would be ok, for which the learners must be connected too.</summary>
+    private static bool ReportsOk(SimMember member) =>
+        IsHealthy(member)
+        && member.Member.KnownConfiguration.Members.All(m => m.Id == member.Member.Options.Self || member.Member.Facts.IsLinked(m.Id));
+
     /// <summary>Adds a member without a vote. It is restarted like the others, and no gate may wait for its promotion.</summary>
     public void AddLearner()
     {
@@ -126,7 +131,7 @@ internal sealed class MaintenanceSimulation
                 {
                     MaintenanceGate.Ready => IsReady(last),
                     MaintenanceGate.SafeToStop => ClusterHealth.Of(next.Member).IsSafeToStop,
-                    _ => IsHealthy(witness),
+                    _ => ReportsOk(witness),
                 },
             $"the gate {gate} opens after n{last.Number}",
             stepMicros: 1_000
