@@ -52,6 +52,8 @@ public class MutantTests
         [Mutant.SnapshotUnnamed] = new SnapshotPublishingTests().An_interrupted_install_leaves_the_old_state_or_the_new_one,
         [Mutant.SnapshotNotReadBack] =
             new SnapshotPublishingTests().A_snapshot_corrupted_between_its_sync_and_its_verification_is_not_stored,
+        [Mutant.SnapshotAttemptsShareFile] = new SnapshotPublishingTests().A_second_transfer_of_a_snapshot_does_not_change_the_stored_copy,
+        [Mutant.SecondCopyTakesName] = new SnapshotPublishingTests().A_second_transfer_of_a_snapshot_does_not_change_the_stored_copy,
         [Mutant.InstalledWithoutSwitch] = new SnapshotRecoveryTests().An_installed_snapshot_without_a_durable_switch_is_removed,
         [Mutant.JournalEndUnchecked] = static () =>
             new LostFileTests().A_journal_that_ends_before_the_position_in_the_history_file_is_refused(isDeleted: true),

@@ -134,6 +134,8 @@ enum Mutant
     ReserveAsLastSnapshot,
     SnapshotUnnamed,
     SnapshotNotReadBack,
+    SnapshotAttemptsShareFile,
+    SecondCopyTakesName,
     InstalledWithoutSwitch,
     SnapshotReplacedEarly,
     IdentityOneSlot,

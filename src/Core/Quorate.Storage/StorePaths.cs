@@ -89,6 +89,11 @@ internal static class StorePaths
             )
         );
 
+    /// <summary>Gets the path at which one attempt writes a snapshot.</summary>
+    public static string UnfinishedSnapshot(string path, long attempt) =>
+        path.Insert(path.Length - Path.GetFileName(path.AsSpan()).Length, string.Create(CultureInfo.InvariantCulture, $"{attempt:x16}."))
+        + Part;
+
     /// <summary>Parses the file name of a snapshot.</summary>
     public static bool TrySnapshot(string name, out int partition, out long index, out ulong term, out bool installed)
     {

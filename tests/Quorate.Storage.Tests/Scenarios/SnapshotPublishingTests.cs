@@ -46,6 +46,37 @@ public class SnapshotPublishingTests
         Assert.Equal("on", member.Read(41));
     }
 
+    /// <summary>An old and a new leader send the same snapshot. The slower copy is damaged, and ends after the other has been stored.</summary>
+    [Fact]
+    public void A_second_transfer_of_a_snapshot_does_not_change_the_stored_copy()
+    {
+        var from = StartWithEntries(seed: 2);
+        from.Snapshot(30, 3, "theirs");
+        var body = from.Store.Snapshots.Newest(0);
+        byte[] raw = from.ReadSnapshot(body),
+            damaged = [.. raw];
+        damaged[100] ^= 1;
+        var member = StartWithEntries(entries: 5);
+        var slow = member.Store.Snapshots.BeginReceive(0, body.Snapshot, raw.Length);
+        var fast = member.Store.Snapshots.BeginReceive(0, body.Snapshot, raw.Length);
+        fast.Append(raw);
+        fast.Finish();
+        var stored = member.NextEvent();
+        member.OutboxOf().PersistSwitch(stored.Body, keepTail: false);
+        member.Gather();
+
+        slow.Append(damaged);
+        slow.Finish();
+
+        Assert.Equal(stored, member.NextEvent());
+        member.Settle();
+        Assert.Equal(raw, member.ReadSnapshot(stored.Body));
+        Assert.DoesNotContain(member.Sim!.Paths, static path => path.EndsWith(".snapshot.part", StringComparison.Ordinal));
+        member.KillAndOpen();
+        Assert.Empty(member.Store.Damage);
+        Assert.Equal(raw, member.ReadSnapshot(member.Store.Snapshots.Newest(0)));
+    }
+
     [Fact]
     public void An_interrupted_install_leaves_the_old_state_or_the_new_one()
     {

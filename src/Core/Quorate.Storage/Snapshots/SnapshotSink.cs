@@ -18,7 +18,10 @@ internal abstract class SnapshotSink(SnapshotStore store, int partition, Snapsho
 
     internal SnapshotStore Store { get; } = store;
     internal IDiskFile? File { get; set; }
-    internal string PartPath { get; init; } = "";
+    internal string Path { get; init; } = "";
+
+    /// <summary>Gets or sets the path while it is written. No other sink has it, because two leaders can send the same snapshot.</summary>
+    internal string PartPath { get; set; } = "";
     internal bool FromReserve { get; set; }
 
     /// <summary>Gets or sets why the snapshot failed: a write error, or a length other than the announced one.</summary>

@@ -63,7 +63,7 @@ internal sealed partial class SnapshotStore
         var log = _journal.Partition(partition);
         var writer = new SnapshotWriter(this, partition, identity, log.Facts.ConfigurationAtMost(identity.Index))
         {
-            PartPath = StorePaths.Snapshot(_folder, partition, identity, installed: false) + StorePaths.Part,
+            Path = StorePaths.Snapshot(_folder, partition, identity, installed: false),
             WrittenMark = log.WrittenMark,
             StateBytes = _stateBytes.GetValueOrDefault(partition),
             Trailer = trailer ?? [],
@@ -83,8 +83,8 @@ internal sealed partial class SnapshotStore
     {
         var receiver = new SnapshotReceiver(this, partition, identity, bytes)
         {
-            PartPath = StorePaths.Snapshot(_folder, partition, identity, installed: true) + StorePaths.Part,
-            Existing = _files.Find(f => f.Partition == partition && !f.Retired && f.Installed && f.Identity == identity),
+            Path = StorePaths.Snapshot(_folder, partition, identity, installed: true),
+            Existing = FindReceived(partition, identity),
         };
         Begin(receiver);
         return receiver;
@@ -332,6 +332,9 @@ internal sealed partial class SnapshotStore
     private void Begin(SnapshotSink sink)
     {
         _sinks.Add(sink);
+        long attempt = _nextToken++;
+        Mutants.Swap(Mutant.SnapshotAttemptsShareFile, ref attempt, 0);
+        sink.PartPath = StorePaths.UnfinishedSnapshot(sink.Path, attempt);
         if (sink.Existing is not null)
             return;
         sink.FromReserve = TakeReserve(sink is SnapshotWriter);
@@ -365,18 +368,31 @@ internal sealed partial class SnapshotStore
             _allowance -= sink.NextBytes;
             _disk.Submit(DiskQueue.Background, sink.TakeNext());
         }
-        if (!sink.Finished || sink.HasWaiting)
+        if (sink.Finished && !sink.HasWaiting)
+            Publish(sink);
+    }
+
+    /// <summary>Stores a finished snapshot. An unverified copy must not take the name of a received one that is stored (§4.3).</summary>
+    private void Publish(SnapshotSink sink)
+    {
+        if (_sinks.Exists(other => other is { Publishing: true, Over: false } && other.Path == sink.Path))
             return;
         sink.Publishing = true;
-        if (sink.Existing is { } already)
+        var stored = sink.Existing ?? (sink is SnapshotReceiver ? FindReceived(sink.Partition, sink.Identity) : null);
+        Mutants.Swap(Mutant.SecondCopyTakesName, ref stored, sink.Existing);
+        if (stored is null)
         {
-            sink.Over = true;
-            Report(sink, already);
+            _disk.Submit(DiskQueue.Background, new PublishSnapshotWork(sink, _folder, sink.PartPath, sink.Path, sink.Total));
             return;
         }
-        string path = sink.PartPath[..^StorePaths.Part.Length];
-        _disk.Submit(DiskQueue.Background, new PublishSnapshotWork(sink, _folder, sink.PartPath, path, sink.Total));
+        if (sink.Existing is null)
+            GiveUp(sink);
+        sink.Over = true;
+        Report(sink, stored);
     }
+
+    private SnapshotFile? FindReceived(int partition, SnapshotIdentity identity) =>
+        _files.Find(f => f.Partition == partition && !f.Retired && f.Installed && f.Identity == identity);
 
     private void Published(PublishSnapshotWork work)
     {
