@@ -50,7 +50,7 @@ public sealed class ScriptTests : IDisposable
         Directory.CreateDirectory(_clone.PathOf("src/Quorate.Cli"));
         File.WriteAllText(_clone.PathOf("src/Quorate.Cli/Quorate.Cli.csproj"), Project);
         File.WriteAllText(_clone.PathOf("src/Quorate.Cli/Program.cs"), Program);
-        string script = $"{Prepare}\n{install}\nrun ./quorate first; run ./quorate second; run src/Packaging/find-dotnet";
+        string script = $"{Prepare}\n{install}\nrun ./quorate first; run ./quorate second <&-; run src/Packaging/find-dotnet";
 
         var result = ChildProcess.Run(
             ["unshare", "--mount", "bash", "-c", script, Checkout.Root],

@@ -20,7 +20,7 @@ public sealed class StreamTests(StreamTests.Data data) : IClassFixture<StreamTes
     [InlineData("status >&-", "Bad file descriptor")]
     [FullData("backup - | head -c 1 >/dev/null", "Broken pipe")]
     [FullData("backup - >&-", "Bad file descriptor")]
-    [FullData("--version <&- >&-", "Bad file descriptor")]
+    [FullData("--version >&-", "Bad file descriptor")]
     [FullData("settings >/dev/full", "No space left on device")]
     [FullData("list --json >/dev/full", "No space left on device")]
     public void Output_that_cannot_be_written_fails_the_command(string command, string reason) =>
@@ -131,15 +131,23 @@ public sealed class StreamTests(StreamTests.Data data) : IClassFixture<StreamTes
     [InlineData("quorate export /dev/fd/7 --map small", 2, "cannot write to /dev/fd/7: it is closed")]
     [InlineData("quorate backup /dev/fd/typo", 2, "cannot write to /dev/fd/typo: there is no such device")]
     [InlineData("echo | TMPDIR=$PWD/bin/quorate quorate load -", 2, "cannot buffer standard input")]
-    [InlineData("quorate load - <&-", 2, "cannot read standard input: it is closed")]
     [InlineData("quorate load - </dev/null", 2, "Nothing was written")]
     [InlineData("mkfifo bin/users; timeout 20 quorate user add ann --file bin/users <<<secret", 2, "not a regular file")]
     [InlineData($"{Serve} --pid-file /dev/full", 2, "No space left on device")]
-    [FullData("quorate backup verify /dev/stdin <&-", 2, "it is closed")]
     [FullData("quorate backup verify - </dev/null", 1, "standard input: ")]
     [FullData("quorate backup bin", 1, "it is a directory")]
     [FullData("ln -s loop bin/loop; quorate backup bin/loop", 1, "symbolic links")]
     public void An_unusable_file_is_reported(string script, int code, string message) => AssertFailsCleanly(script, code, message);
+
+    /// <summary>Only the native command starts with a closed standard input (docs/run/platforms.md).</summary>
+    [Theory]
+    [InlineData("quorate load - <&-", "cannot read standard input: it is closed")]
+    [InlineData("quorate backup verify /dev/stdin <&-", "it is closed")]
+    public void A_closed_standard_input_is_reported(string script, string message)
+    {
+        bool isNative = TestedCommand.IsNative;
+        AssertFailsCleanly(script, isNative ? 2 : 137, isNative ? message : "Failed to create CoreCLR");
+    }
 
     [Theory]
     [InlineData("quorate backup out")]
