@@ -53,9 +53,11 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     /// <exception cref="QuorateConfigurationException">An address or an option is invalid.</exception>
     public static QuorateClient Create(string connectionString) => Create(new QuorateClientOptions { ConnectionString = connectionString });
 
-    /// <inheritdoc cref="Create(string)"/>
+    /// <summary>Creates a client from a connection string and further options. The client connects in the background.</summary>
     /// <param name="connectionString">Member addresses, optionally followed by options.</param>
     /// <param name="configure">Sets the options that the connection string does not set.</param>
+    /// <returns>The client. Dispose it when the application stops.</returns>
+    /// <exception cref="QuorateConfigurationException">An address or an option is invalid.</exception>
     public static QuorateClient Create(string connectionString, Action<QuorateClientOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(configure);
