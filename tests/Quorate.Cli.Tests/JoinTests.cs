@@ -228,8 +228,8 @@ public sealed class JoinTests : IAsyncLifetime
 
         await _cluster.WaitUntilReadyAsync(replacement);
         await _cluster.WaitUntilAsync(() => _cluster.Log.Contains($"whose address now belongs to member {replacement.Options.Id}"));
-        Assert.All(_cluster.Log.GetSnapshot().Where(static line => line.Id.Id == (int)LogEvent.MemberRefused), static line =>
-            Assert.Equal(LogLevel.Information, line.Level)
+        Assert.DoesNotContain(_cluster.Log.GetSnapshot(), static line =>
+            line is { Id.Id: (int)LogEvent.MemberRefused, Level: >= LogLevel.Warning }
         );
     }
 

@@ -43,7 +43,7 @@ internal sealed class DirectoryWriters(string program, string? server = null) : 
             "restore --members" => Restore(await ServeAsync(), EmbeddedCluster.MemberList(1, 2, 3)),
             "restore, serve --join" => Restore(await ServeAsync()) with { Joins = true },
             "restore, serve" => await ServeRestoredAsync(Restore(await ServeAsync())),
-            "recover --data" => Recover(await ServeAsync()),
+            "recover --data" => Recover(await ServeAsync(backsUp: false)), // the oldest releases have no backups
             "recover --data, serve --join" => Recover(await ServeAsync()) with { Joins = true },
             "recover --group" => await RecoverGroupAsync(await ServeAsync(count: 3, diskReplicas: 2)),
             "recover --use copies" => RecoverInstance(await ServeAsync(joins: true), RecoverySource.Copies),
@@ -60,7 +60,13 @@ internal sealed class DirectoryWriters(string program, string? server = null) : 
 
     private void Run(params string[] arguments) => (Runner ?? (given => ChildProcess.Run([program, .. given]).AssertSuccess()))(arguments);
 
-    private async Task<WrittenCluster> ServeAsync(int count = 1, bool joins = false, string storage = "disk", int diskReplicas = 0)
+    private async Task<WrittenCluster> ServeAsync(
+        int count = 1,
+        bool joins = false,
+        string storage = "disk",
+        int diskReplicas = 0,
+        bool backsUp = true
+    )
     {
         int session = count == 1 ? 2_000 : 4_000;
         string[] settings = [s_segments, $"storage={storage}", $"minSessionTimeout={session}", $"maxSessionTimeout={session}"];
@@ -88,8 +94,11 @@ internal sealed class DirectoryWriters(string program, string? server = null) : 
         await Source.StartAllAsync();
         await using var client = QuorateClient.Create(Source.Servers);
         var written = await WrittenCluster.WriteAsync(client, diskReplicas);
-        await using (var file = File.Create(Backup))
+        if (backsUp)
+        {
+            await using var file = File.Create(Backup);
             await client.BackupAsync(file);
+        }
         string members = count == 1 ? "" : string.Join(',', Source.Members.Select(static m => $"{m.Id}=127.0.0.1:{m.PeerPort}"));
         return written with { Members = members, Joins = joins, Storage = storage };
     }
