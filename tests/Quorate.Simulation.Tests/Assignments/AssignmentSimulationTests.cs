@@ -17,6 +17,10 @@ public class AssignmentSimulationTests
         Assert.True(violations is [], string.Join('\n', violations));
     }
 
+    /// <summary>The second strike once shortened the rest, so that its instance was healthy while others were still failing.</summary>
+    [Fact]
+    public void Two_strikes_in_one_round_of_retries_move_no_key() => new AssignmentSimulation("raft", 63).Run();
+
     [Fact]
     public void An_assignment_with_a_failing_key_is_not_idle()
     {

@@ -37,7 +37,8 @@ internal sealed class InstanceHealth
         if (now >= _restingUntil)
             _restingSince = now;
         long interval = _strikes == 1 ? 0 : now - _struckAt;
-        _restingUntil = now + Math.Clamp(3 * interval, MinRestMillis, StableMillis); // it lasts until the next strike of an outage
+        // The rest lasts until the next retries of an outage. One round of retries can cause two strikes, so it is never shortened.
+        _restingUntil = Math.Max(_restingUntil, now + Math.Clamp(3 * interval, MinRestMillis, StableMillis));
         _struckAt = now;
         bool isNoticed = now >= _restingSince + NoticeMillis;
         Mutants.Swap(Mutant.InstanceFailsBeforeOthersNotice, ref isNoticed, true);
