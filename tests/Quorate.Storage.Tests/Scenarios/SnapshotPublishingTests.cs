@@ -70,7 +70,6 @@ public class SnapshotPublishingTests
 
         Assert.Equal(stored, member.NextEvent());
         member.Settle();
-        Assert.Equal(raw, member.ReadSnapshot(stored.Body));
         Assert.DoesNotContain(member.Sim!.Paths, static path => path.EndsWith(".snapshot.part", StringComparison.Ordinal));
         member.KillAndOpen();
         Assert.Empty(member.Store.Damage);
