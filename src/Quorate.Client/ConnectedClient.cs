@@ -136,7 +136,7 @@ internal sealed partial class ConnectedClient : QuorateClient
         string tried = _options.ConnectionString.Replace(",", ", ", StringComparison.Ordinal);
         string advice = Identity.Mismatch is { Length: > 0 } mismatch
             ? mismatch
-            : "If the addresses are correct, \"quorate status\" shows the cause, such as that no majority of the members is running.";
+            : "Check that the addresses are correct and that a majority of the members is running.";
         return new(
             $"No member answered for {seconds} s{(subject.Length > 0 ? $" (request for {subject})" : "")}; tried {tried}. "
                 + $"Last error: {(reason.Length > 0 ? reason : "no answer")}. {advice}"
