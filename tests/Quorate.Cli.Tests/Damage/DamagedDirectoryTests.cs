@@ -26,7 +26,7 @@ public sealed class DamagedDirectoryTests(ITestOutputHelper output)
 
     [Theory, NewestRelease, OlderReleases, Trait("Tier", "Full")]
     public Task A_recovery_of_an_earlier_release_is_not_served_without_its_snapshots(string release) =>
-        SearchAsync(EarlierRelease.Named(release).Command, "recover --data", static damage => damage.Name.EndsWith(".snapshot"));
+        SearchAsync(EarlierRelease.Named(release).Command, "recover --data, one of three", static d => d.Name.EndsWith(".snapshot"));
 
     [Theory, NewestRelease]
     public async Task An_earlier_release_serves_a_restore_of_this_one(string release)
@@ -94,7 +94,7 @@ public sealed class DamagedDirectoryTests(ITestOutputHelper output)
     {
         using var writers = new DirectoryWriters(program);
         var written = await writers.WriteAsync(command);
-        bool isAlone = written.Images.Length == 1; // the copies of a larger cluster use the same ports
+        bool isAlone = written.Members.Length == 0; // the copies of a cluster with a member list use the same ports
         FileDamage?[] damages =
         [
             null,

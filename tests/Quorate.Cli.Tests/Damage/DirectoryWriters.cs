@@ -43,7 +43,8 @@ internal sealed class DirectoryWriters(string program, string? server = null) : 
             "restore --members" => Restore(await ServeAsync(), EmbeddedCluster.MemberList(1, 2, 3)),
             "restore, serve --join" => Restore(await ServeAsync()) with { Joins = true },
             "restore, serve" => await ServeRestoredAsync(Restore(await ServeAsync())),
-            "recover --data" => Recover(await ServeAsync(backsUp: false)), // the oldest releases have no backups
+            "recover --data" => Recover(await ServeAsync()),
+            "recover --data, one of three" => await RecoverSurvivorAsync(await ServeAsync(count: 3, backsUp: false)),
             "recover --data, serve --join" => Recover(await ServeAsync()) with { Joins = true },
             "recover --group" => await RecoverGroupAsync(await ServeAsync(count: 3, diskReplicas: 2)),
             "recover --use copies" => RecoverInstance(await ServeAsync(joins: true), RecoverySource.Copies),
@@ -137,6 +138,17 @@ internal sealed class DirectoryWriters(string program, string? server = null) : 
         written = Stop(written);
         Run("recover", "--data", Source[0].Data, "--yes");
         return written.In(SourceData);
+    }
+
+    /// <summary>Works in every release. The oldest ones have no backups, and refuse to recover a sole voter.</summary>
+    private async Task<WrittenCluster> RecoverSurvivorAsync(WrittenCluster written)
+    {
+        // Without the third member, a write is acknowledged only when the survivor has it and all earlier ones.
+        Source[2].Kill();
+        await using (var client = QuorateClient.Create(Source.Servers))
+            foreach (string group in written.Restarted.Versions.Keys)
+                await client.GetGroup(group).GetCounter("last").IncrementAsync();
+        return Recover(written).In(Source[0].Data) with { Members = $"1=127.0.0.1:{Source[0].PeerPort}" };
     }
 
     /// <summary>Empties one of the two members that hold a partition, and recovers the partition at the other.</summary>

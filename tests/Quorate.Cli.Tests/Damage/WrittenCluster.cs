@@ -10,12 +10,12 @@ internal sealed record WrittenCluster(DirectoryImage?[] Images, Dictionary<strin
     public const string Gossip = "gossip";
     public const string Mapped = "mapped";
     public const string Memory = "memory";
-    public const int SegmentBytes = 18 * 1024 * 1024;
+    public const int SegmentBytes = 24 * 1024 * 1024; // the least that 0.1.1 accepts for three members
 
     /// <summary>Gets the id of the member whose files are damaged.</summary>
     public int Target { get; init; } = 1;
 
-    /// <summary>Gets the member list, which is empty for a single member.</summary>
+    /// <summary>Gets the member list, which is empty for a member that has always been alone.</summary>
     public string Members { get; init; } = "";
 
     public bool Joins { get; init; }
