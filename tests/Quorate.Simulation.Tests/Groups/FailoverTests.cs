@@ -1,3 +1,4 @@
+using Quorate.Runtime.Groups;
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
 using Quorate.Wire;
@@ -23,7 +24,7 @@ public class FailoverTests
         cluster.Form(6, protocol);
         foreach (var client in cluster.Clients)
             client.Concurrency = 0;
-        cluster.Until(() => cluster.Members.All(static m => Leads(m) == 2), "each member leads two partitions");
+        cluster.Until(() => cluster.Group!.Partitions.All(IsLedAsPreferred), "no transfer is due");
         var (killed, others) = (cluster.Members[0], cluster.Members.Skip(1).ToList());
         killed.Kill();
         cluster.Until(() => others.Sum(Leads) == 6, "all partitions have leaders");
@@ -33,7 +34,14 @@ public class FailoverTests
         int changes = cluster.LogLines.Count(IsNewLeader);
         cluster.Run(5_000_000);
         Assert.Equal(changes, cluster.LogLines.Count(IsNewLeader));
+
         static bool IsNewLeader(string note) => note.Contains("leading: term", StringComparison.Ordinal);
+
+        bool IsLedAsPreferred(GroupPartition row) =>
+            cluster
+                .Members.Single(m => m.Member.Options.Self == Placement.Preferred(row))
+                .Member.Groups!.Find(row.Number)!
+                .Sessions.Leading;
     }
 
     /// <summary>Three partitions have equal backlogs for the same link, and only the last one has a client.</summary>
