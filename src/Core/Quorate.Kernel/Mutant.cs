@@ -902,6 +902,7 @@ enum Mutant
     CatchUpLogDropped,
     LearnerNeverAwaited,
     PbftRejoinsFromAfar,
+    PbftAdoptsEarly,
     RingIgnoresLink,
     ZabCatchUpTimesOut,
     HeldLogForcesSnapshots,

@@ -24,6 +24,7 @@ public class MutantTests
         [Mutant.ZabCatchUpTimesOut] = () => CatchUp("zab", 200),
         [Mutant.RingIgnoresLink] = () => CatchUp("totem", 0),
         [Mutant.PbftRejoinsFromAfar] = () => CatchUp("pbft", 0),
+        [Mutant.PbftAdoptsEarly] = () => CatchUp("pbft", 12),
         [Mutant.LearnerNeverAwaited] = () => CatchUp(GroupRow.PrimaryBackup, 20),
     };
 

@@ -51,15 +51,18 @@ public class SlowMemberTests
 
     [Theory]
     [InlineData("raft", 0), FullData("zab", 0), FullData("multi-paxos", 0), FullData(GroupRow.PrimaryBackup, 0)]
-    [InlineData("totem", 0), InlineData("pbft", 0), FullData("totem", 5), FullData("pbft", 10), InlineData(GroupRow.PrimaryBackup, 20)]
-    [FullData("pbft", 5), FullData("pbft", 15)]
+    [InlineData("totem", 0), InlineData("pbft", 0), FullData("totem", 5), InlineData("pbft", 12), InlineData(GroupRow.PrimaryBackup, 20)]
     [InlineData("raft", 200), InlineData("zab", 200), FullData("multi-paxos", 200), FullData(GroupRow.PrimaryBackup, 200)]
     public void A_member_catches_up_with_one_snapshot_while_writes_take_three_quarters_of_its_link(string protocol, int delayMillis) =>
-        CatchUp(
-            new LinkCluster(protocol, entryBytes: 56 * 1024, snapshotBytes: 64 * 1024, serveMicros: Limits.ServeWithoutLeaderMicros),
-            Keys,
-            delayMillis
-        );
+        CatchUp(WithSmallSnapshots(protocol, seed: 1), Keys, delayMillis);
+
+    /// <summary>The moment at which the member gets batches again varies relative to the checkpoints.</summary>
+    [Theory, FullData(1), FullData(2), FullData(3), FullData(4)]
+    public void A_PBFT_member_catches_up_with_any_small_delay(ulong seed)
+    {
+        for (int delayMillis = 0; delayMillis <= 15; delayMillis++)
+            CatchUp(WithSmallSnapshots("pbft", seed), Keys, delayMillis);
+    }
 
     [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos")]
     public void No_other_member_is_safe_to_stop_during_a_long_catch_up(string protocol)
@@ -173,6 +176,9 @@ public class SlowMemberTests
         leader.Disk.Capacity = 0;
         cluster.Until(() => log.Map.BeginIndex >= log.NewestSnapshot.Index && log.Map.BeginIndex > held, 5 * Second);
     }
+
+    private static LinkCluster WithSmallSnapshots(string protocol, ulong seed) =>
+        new(protocol, entryBytes: 56 * 1024, snapshotBytes: 64 * 1024, seed, Limits.ServeWithoutLeaderMicros);
 
     /// <summary>Lets a member return under steady writes, until it has kept up for two seconds. Returns the number of writes.</summary>
     private static int CatchUp(LinkCluster cluster, int keys, int delayMillis)

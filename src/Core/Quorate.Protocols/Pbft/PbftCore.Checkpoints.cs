@@ -86,10 +86,21 @@ internal sealed partial class PbftCore
 
     private void OnStableCheckpoint(StableCheckpoint m)
     {
-        if (!IsCertified(m))
+        if (WillReach(m.State.Slot) || !IsCertified(m))
             return;
         Adopt(m);
         ConsiderTransfer(m);
+    }
+
+    /// <summary>
+    /// Returns whether a checkpoint can wait until the log gets there. Adopting it would discard the batches that are on their way, and
+    /// fetching those again would increase the lag before the next checkpoint (links.md §6). Peers repeat it with each heartbeat.
+    /// </summary>
+    private bool WillReach(long slot)
+    {
+        bool willReach = slot > S.Log.Last && slot < High && !S.WantsState;
+        Mutants.Swap(Mutant.PbftAdoptsEarly, ref willReach, false);
+        return willReach;
     }
 
     private bool IsCertified(StableCheckpoint m)
