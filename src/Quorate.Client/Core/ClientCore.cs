@@ -19,7 +19,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     private readonly PendingReads _reads = new();
     private readonly AddressQuery? _addresses;
     private long _backoffUntil;
-    private int _busyRefusals;
+    private int _backoffs;
 
     public ClientCore(INetwork network, ClientSettings settings, IEventLog log)
     {
@@ -314,7 +314,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         if (r.Failed)
             return false;
         _channel.Observe(zxid);
-        _busyRefusals = _dialer.Failures = 0; // the member works, so a reconnect needs no backoff
+        _backoffs = _dialer.Failures = 0; // the member works, so a reconnect needs no backoff
         Commands.OnAnswer(number, zxid, code, ref r);
         return true;
     }
@@ -353,9 +353,13 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         return true;
     }
 
-    /// <summary>Delays all requests because the member is overloaded. The delay doubles with each consecutive refusal.</summary>
-    private void BackOff() =>
-        _backoffUntil = _channel.Now + _dialer.Jitter(Math.Min(ClientLimits.MaxBackoffMicros, 10_000L << Math.Min(_busyRefusals++, 10)));
+    /// <summary>Delays all requests because the member is overloaded. The delay doubles with each pause until a command is answered.</summary>
+    private void BackOff()
+    {
+        if (_backoffUntil > _channel.Now)
+            return; // this request was sent before the pause
+        _backoffUntil = _channel.Now + _dialer.Jitter(Math.Min(ClientLimits.MaxBackoffMicros, 10_000L << Math.Min(_backoffs++, 10)));
+    }
 
     private void SendRequests()
     {

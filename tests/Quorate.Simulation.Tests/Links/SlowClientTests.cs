@@ -37,6 +37,20 @@ public class SlowClientTests
         Assert.Equal(2, cluster.Count("connected to 10."));
     }
 
+    /// <summary>The member accepts a few of these writes at a time, and refuses the others as busy.</summary>
+    [Theory, InlineData("raft"), InlineData("pbft")]
+    public void A_burst_of_refusals_causes_one_short_pause(string protocol)
+    {
+        var cluster = new LinkCluster(protocol, entryBytes: 56 * 1024);
+        var client = cluster.Connect(cluster.Leader);
+        long began = cluster.Now;
+
+        CallResult[] writes = [.. Enumerable.Range(0, 200).Select(key => cluster.Put(client, key % 10, 10_000))];
+        Array.ForEach(writes, write => cluster.Await(write));
+
+        Assert.InRange(cluster.Now - began, 0, 2 * Second);
+    }
+
     [Fact]
     public void A_waiter_is_granted_its_lock_while_more_responses_wait_than_a_member_buffers()
     {
