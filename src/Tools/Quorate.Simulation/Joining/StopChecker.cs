@@ -1,6 +1,7 @@
 using Quorate.Runtime;
 using Quorate.Runtime.Joining;
 using Quorate.Simulation.Scale;
+using Quorate.Transport;
 
 namespace Quorate.Simulation.Joining;
 
@@ -130,7 +131,7 @@ internal sealed class StopChecker(Fleet fleet, FleetFaults faults)
         if (!instance.Serves)
             return;
         bool hasTimedOut = member is { HasClosed: false, Stop.Failure: not null };
-        fleet.Require(!hasTimedOut || Array.Exists(peers, static other => !other.Member.Managed!.Stop.IsDeparting), "FinalBackupWritten");
+        fleet.Require(!hasTimedOut || Array.Exists(peers, other => SeemsToStay(other, instance)), "FinalBackupWritten");
         foreach (
             var other in peers.Where(other =>
                 member.HasClosed && other.Serves && _members[other].IsBackingUp && faults.Sees(instance, other)
@@ -138,6 +139,11 @@ internal sealed class StopChecker(Fleet fleet, FleetFaults faults)
         )
             fleet.Require(Now - Math.Max(_members[other].BackupSince, faults.ChangedAt + AnnounceMicros) < 500_000, "FinalBackupHasQuorum");
     }
+
+    /// <summary>Determines whether a member stays, or its announcement may be stuck on a link that has not timed out yet.</summary>
+    private bool SeemsToStay(SimInstance other, SimInstance member) =>
+        !other.Member.Managed!.Stop.IsDeparting
+        || (!faults.Sees(member, other) && Now - faults.ChangedAt < LinkLimits.PingMicros + LinkLimits.PongMicros);
 
     /// <summary>Determines whether a member has had the time to learn of a state that an instance has been in since a time.</summary>
     private bool IsKnown(SimInstance other, long since, SimInstance member) =>
