@@ -353,7 +353,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         return true;
     }
 
-    /// <summary>Delays all requests because the member is overloaded. The delay doubles with each pause until a command is answered.</summary>
+    /// <summary>Delays all requests because the member is overloaded. Each pause doubles until a command is answered.</summary>
     private void BackOff()
     {
         if (_backoffUntil > _channel.Now)
