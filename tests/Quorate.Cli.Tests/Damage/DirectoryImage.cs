@@ -13,6 +13,7 @@ internal sealed class DirectoryImage(string data)
 
     public void WriteTo(string target)
     {
+        Directory.CreateDirectory(target);
         foreach (string folder in Folders)
             Directory.CreateDirectory(Path.Join(target, folder));
         foreach (var stored in Files)
