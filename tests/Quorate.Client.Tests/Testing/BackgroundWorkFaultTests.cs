@@ -7,6 +7,7 @@ namespace Quorate.Client.Tests.Testing;
 
 /// <summary>Tests that a search finds the common mistakes of background work, and passes their corrections.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Platform", "NotWine")] // its many clusters saturate Wine's server process
 public class BackgroundWorkFaultTests
 {
     [Fact]

@@ -5,6 +5,7 @@ namespace Quorate.Client.Tests.Testing;
 
 /// <summary>Tests that a search finds the mistakes with assignments, ordering keys and ids, and passes their corrections.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Platform", "NotWine")] // its many clusters saturate Wine's server process
 public class DividedWorkFaultTests
 {
     [Fact]

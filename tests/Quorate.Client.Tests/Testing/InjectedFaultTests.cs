@@ -6,6 +6,7 @@ namespace Quorate.Client.Tests.Testing;
 
 /// <summary>Tests the single faults, and that they keep the guarantees of a real cluster. The sample FiveBugs.Tests has more.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Platform", "NotWine")] // its many clusters saturate Wine's server process
 public class InjectedFaultTests
 {
     private sealed class Account : CustomPrimitive<int, int[]>

@@ -5,6 +5,7 @@ namespace Quorate.Client.Tests.Values;
 
 /// <summary>Requires that a state or a command behaves as a plain object in the next release, or that a report names the cause.</summary>
 [Trait("Tier", "Slow")]
+[Trait("Platform", "NotWine")] // its many state machines saturate Wine's server process
 public sealed class MachineValueSearch(MemberFixture member) : IClassFixture<MemberFixture>
 {
     private const string Machines = """
