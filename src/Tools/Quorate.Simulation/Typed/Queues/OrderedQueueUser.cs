@@ -17,6 +17,7 @@ internal sealed class OrderedQueueUser(ServedWorld world, TypedClient client, ul
 
     private OrderedTake? _take;
     private int _drained;
+    private bool _hasLevel;
 
     protected override bool HasFinished => _drained == Names.Length;
 
@@ -24,6 +25,10 @@ internal sealed class OrderedQueueUser(ServedWorld world, TypedClient client, ul
 
     protected override void Ask()
     {
+        // Ordering keys are refused if a member has failed before it could announce their level.
+        _hasLevel = _hasLevel || World.HaveAllReached(Since.ItemTags);
+        if (!_hasLevel)
+            return;
         int queue = (int)Random.Below(Names.Length);
         switch (Random.Below(100))
         {
