@@ -8,6 +8,8 @@ export WINEDEBUG=${WINEDEBUG:--all} LC_ALL=C.UTF-8
 export WINEDLLOVERRIDES='mshtml=;winemenubuilder.exe='
 # The programs must find .NET for Windows in its default location, and not the one for Linux.
 unset DOTNET_ROOT DOTNET_ROOT_X64 DISPLAY WAYLAND_DISPLAY
+# With generated code mapped twice, .NET crashes under Wine 8 when it frees a dynamic method.
+export DOTNET_EnableWriteXorExecute=0
 # The larger amounts of ./test --full would take hours here.
 unset QUORATE_FULL
 installation="$WINEPREFIX/drive_c/Program Files/dotnet"

@@ -2,7 +2,7 @@ using static Quorate.QuorateFaults;
 
 namespace Quorate.Client.Tests.Testing;
 
-[Trait("Tier", "Slow")]
+[Trait("Tier", "Slow"), Trait("Category", "Exclusive")] // under Wine, its runs time out beside other tests
 public class FaultSearchTests
 {
     [Fact]
