@@ -56,7 +56,7 @@ public class SlowMemberTests
     public void A_member_catches_up_with_one_snapshot_while_writes_take_three_quarters_of_its_link(string protocol, int delayMillis) =>
         CatchUp(WithSmallSnapshots(protocol, seed: 1), Keys, delayMillis);
 
-    /// <summary>The moment at which the member gets batches again varies relative to the checkpoints. No seed rotates the primary.</summary>
+    /// <summary>The delay varies the distance of the next checkpoint when the member rejoins. No seed rotates the primary.</summary>
     [Theory, FullData(1), FullData(2), FullData(4)]
     public void A_PBFT_member_catches_up_with_any_small_delay(ulong seed)
     {
