@@ -57,7 +57,7 @@ public class SlowMemberTests
         CatchUp(WithSmallSnapshots(protocol, seed: 1), Keys, delayMillis);
 
     /// <summary>The delay varies the distance of the next checkpoint when the member rejoins. No seed rotates the primary.</summary>
-    [Theory, FullData(1), FullData(2), FullData(4)]
+    [Theory, InlineData(1), InlineData(2), InlineData(4), Trait("Tier", "Full")]
     public void A_PBFT_member_catches_up_with_any_small_delay(ulong seed)
     {
         for (int delayMillis = 0; delayMillis <= 15; delayMillis++)
