@@ -73,6 +73,42 @@ public sealed class MachineMemoryTests(ITestOutputHelper output)
         Assert.Equal(2, await late.QueryAsync(static state => state.Blobs));
     }
 
+    /// <summary>The maps stand for large machines that write the first pieces of their snapshots at the same time.</summary>
+    [Theory, InlineData(24), InlineData(27)]
+    public async Task Snapshots_that_start_together_leave_memory_for_a_small_machine(int ballastPieces)
+    {
+        const int Writers = 12;
+        await using var cluster = ContractCluster.Start(1, SmallBudget);
+        await using var client = cluster.Connect();
+        await using var own = await client.OpenAsync();
+        byte[] piece = new byte[500_000];
+        for (int key = 0; key < ballastPieces; key++)
+            await client.GetMap<int, byte[]>("ballast").SetAsync(key, piece);
+        int arrived = 0;
+        var start = new TaskCompletionSource();
+
+        var writes = Task.WhenAll(Enumerable.Range(0, Writers).Select(WritePieceAsync));
+        await Wait.UntilAsync(() => Volatile.Read(ref arrived) == Writers, "all writers are connected");
+        cluster[0].Pause();
+        start.SetResult();
+        await Task.Delay(300); // lets the requests reach the member's sockets, so that it reads them together
+        cluster[0].Resume();
+
+        Assert.Contains("must leave the rest", (await Assert.ThrowsAsync<QuorateUnavailableException>(() => writes)).Message);
+        await own.PutAsync(0, 10_000);
+        await own.CheckpointAsync();
+
+        async Task WritePieceAsync(int machine)
+        {
+            await using var writer = cluster.Connect();
+            var pieces = writer.GetMap<int, byte[]>($"large-{machine}:state-machine");
+            await pieces.CountAsync();
+            Interlocked.Increment(ref arrived);
+            await start.Task;
+            await pieces.SetAsync(0, piece);
+        }
+    }
+
     /// <summary>The held lock stands for a copy that was killed during a snapshot, and whose session has not ended yet.</summary>
     [Fact]
     public async Task A_small_state_whose_log_fills_the_budget_recovers_by_itself()

@@ -158,6 +158,9 @@ internal interface ISessions
     /// <summary>Gets the member's memory budget, or null until the partition has been measured.</summary>
     Memory.MemoryMonitor? Memory => null;
 
+    /// <summary>Gets the size of the requests that this member has numbered in any partition, and not applied yet.</summary>
+    long UnappliedBytes => 0;
+
     /// <summary>Gets a value indicating whether every reachable replica has memory left in its reserve.</summary>
     bool HasReserve => true;
 

@@ -69,6 +69,12 @@ internal sealed class MemoryMonitor(Member member)
         var full = FullReplica(need, replicas);
         if (full.IsNone)
             return need >= CapacityNeed.Data ? RefuseForGroup(group, replicas) : null;
+        return Refuse(need, full);
+    }
+
+    /// <summary>Counts a write for which this replica has no memory, and returns the error message.</summary>
+    public string Refuse(CapacityNeed need, ReplicaId full)
+    {
         Refused++;
         string reason = need switch
         {

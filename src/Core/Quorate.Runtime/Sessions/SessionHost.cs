@@ -240,6 +240,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public bool AcceptsSessions => IsFollower ? !_follower.LeaderRefusesSessions : MayPrepare;
     public bool WindowOpen => _window.CheckOpen();
 
+    public long UnappliedBytes => _window.Share?.Used ?? _window.Bytes;
+
     public bool HasWindowFor(int bytes) => _window.Accepts(bytes);
 
     public int MaxRequestBytes => _context.Options.MaxEntryBytes - Command.HeaderBytes - StreamRequest.HeaderBytes - 1024;

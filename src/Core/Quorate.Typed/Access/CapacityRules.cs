@@ -19,12 +19,15 @@ internal static class CapacityRules
         bool isLogged = request.Path == RequestPath.Command;
         if (isLogged && !sessions.HasDiskSpace && NeedsDiskSpace(request))
             return new(AnswerCode.NoRoom, DisksFull);
-        if (sessions.HasMemory && sessions.HasHeadroom)
+        bool isTooLarge = isLogged && MachineCapacity.IsTooLarge(request, sessions);
+        if (sessions.HasMemory && sessions.HasHeadroom && !isTooLarge)
             return null;
         var need = Max(NeedOf(request), NeedOfRecords(request));
-        if (need == CapacityNeed.Data && isLogged && MachineCapacity.IsTooLarge(request, sessions))
-            need = CapacityNeed.Headroom;
-        return sessions.RefuseForMemory(need) is { } full ? new(AnswerCode.NoRoom, full) : null;
+        string? full =
+            need == CapacityNeed.Data && isTooLarge
+                ? sessions.RefuseForMemory(CapacityNeed.Headroom) ?? sessions.Memory!.Refuse(CapacityNeed.Headroom, sessions.Self)
+                : sessions.RefuseForMemory(need);
+        return full is null ? null : new(AnswerCode.NoRoom, full);
     }
 
     /// <summary>Repeats the check for disk space at the leader. A custom primitive's request passes, because it may delete data.</summary>

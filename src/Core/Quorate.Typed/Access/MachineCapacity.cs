@@ -22,6 +22,10 @@ internal static class MachineCapacity
             || sessions is not { Memory: { } memory, Inspector.Machine: PartitionStateMachine state }
         )
             return false;
+        // Machines that were refused together retry together, so their pieces would all be admitted against one measurement.
+        long used = memory.Used + (request.Kind == PrimitiveKind.Map ? sessions.UnappliedBytes : 0);
+        if (sessions.HasHeadroom && used < memory.Limits.Warning)
+            return false;
         var sizes = PrimitiveListing.Of(state.Store).Sizes;
         long snapshots = sizes.Of([(byte)PrimitiveKind.Map, .. request.Name, 0]).Bytes;
         long? held = request.Kind switch
@@ -31,6 +35,6 @@ internal static class MachineCapacity
             PrimitiveKind.Map => Math.Min(snapshots, memory.Limits.Data / MarginDivisor),
             _ => null, // a checkpoint
         };
-        return 2 * (held + request.Arguments.Length) > memory.Limits.Data - Math.Max(memory.Used, memory.Limits.Warning);
+        return 2 * (held + request.Arguments.Length) > memory.Limits.Data - Math.Max(used, memory.Limits.Warning);
     }
 }
