@@ -39,8 +39,11 @@ public class AllocationTests
             box.Clear();
             member.Now += 50;
             member.Store.Poll(new Instant(member.Now, 0));
-            while (box.LastTicket.Value - member.Log.Durable.Value > 100)
-                member.Store.Poll(new Instant(member.Now, 0)); // wait for the disk, as flow control would
+            while (box.LastTicket.Value - member.Log.Durable.Value > 100) // wait for the disk, as flow control would
+            {
+                Thread.Yield(); // Wine cannot stop a spinning thread for a collection, for which the disk's thread may be waiting
+                member.Store.Poll(new Instant(member.Now, 0));
+            }
         }
         for (int i = 0; i < 3_000; i++)
             Turn();
