@@ -111,7 +111,11 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
         while (map is { HasValidSettings: false, Rejection: { } rejection })
         {
             if (HasTimedOut)
-                throw new OperationCanceledException($"The host's StartupTimeout of {StartupTimeout} has passed. {rejection}");
+            {
+                string reason = $"The start fails, because the host's StartupTimeout of {StartupTimeout} has passed. {rejection}";
+                _log.Value.Log(LogEvent.Setting, Severity.Warning, reason); // the host of .NET 11 replaces the exception
+                throw new OperationCanceledException(reason);
+            }
             if (_starting.Elapsed >= remindAt)
             {
                 _log.Value.Log(LogEvent.Setting, Severity.Warning, $"The application starts when its settings are valid. {rejection}");

@@ -229,9 +229,9 @@ public sealed class SettingsValidationTests : HostTestBase
             b.Services.Configure<HostOptions>(static o => o.StartupTimeout = TimeSpan.FromSeconds(35));
         });
 
-        var timeout = await Assert.ThrowsAsync<OperationCanceledException>(() => StartAsync(host));
+        await Assert.ThrowsAsync<OperationCanceledException>(() => StartAsync(host));
 
-        Assert.Contains("Billing:Rate", timeout.Message);
+        Assert.Contains("Billing:Rate", Assert.Single(Log.Messages(), static line => line.Contains("StartupTimeout")));
     }
 
     [Theory, InlineData(false), InlineData(true)]
