@@ -306,7 +306,8 @@ public sealed class OrderedQueueModelTests
         private void CheckExport()
         {
             var entries = _partition.Export(ExportOperation.ExportTagged, 1 + Below(5))!;
-            Assert.Equal(entries.Exists(static entry => entry.Key.Length > 0), _partition.Export(ExportOperation.Export, 5) is null);
+            bool usesTags = entries.Exists(static entry => entry.Key.Length > 0) || _rules.IsAnyKeyHeld(_partition);
+            Assert.Equal(usesTags, _partition.Export(ExportOperation.Export, 5) is null);
             var copy = new Partition();
             copy.LoadTagged(entries);
             Assert.Equal(entries.Select(Describe), copy.Export(ExportOperation.ExportTagged, 1_000)!.Select(Describe));

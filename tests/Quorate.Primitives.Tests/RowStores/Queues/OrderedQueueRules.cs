@@ -79,6 +79,9 @@ internal sealed class OrderedQueueRules(Action<string> saw)
         Assert.False(claim.IsOrdered && ReadClaims(partition.QueueRows(), out _).Contains(claim), "a worker cannot give up its key");
     }
 
+    /// <summary>Checks whether a worker holds a key, which it does even after its item was removed.</summary>
+    public bool IsAnyKeyHeld(Partition partition) => ReadClaims(partition.QueueRows(), out _).Exists(static claim => claim.IsOrdered);
+
     private Item ItemOf(ReadOnlySpan<byte> value) => All[int.Parse(value, CultureInfo.InvariantCulture)];
 
     private void ObserveItems(Rows rows)
