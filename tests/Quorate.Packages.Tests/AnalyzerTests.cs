@@ -38,7 +38,7 @@ public class AnalyzerTests(PackageFeed feed)
     [NeedsTheory(Needs.Sdk8), Trait("Tier", "Full")]
     [InlineData(8, "Quorate.Client")]
     [InlineData(8, "Quorate.Jobs")]
-    [InlineData(10, "Quorate")]
+    [InlineData(11, "Quorate")]
     public void A_build_reports_warnings_and_the_suggestions_that_it_asks_for(int sdk, string package)
     {
         string folder = CreateProgram(sdk, package);
