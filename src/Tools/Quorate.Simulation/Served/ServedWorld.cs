@@ -458,8 +458,6 @@ internal sealed class ServedWorld : IMemberWorld
             throw new BreachException("SeesEnough", $"only {Stats.Grants} locks were granted, but at least {min} were expected");
     }
 
-    public bool HaveAllReached(RulesLevel level) => _members.All(m => m.Alive && m.Member.Rules.Level >= level);
-
     private string DescribeMembers() =>
         string.Join(
             "; ",

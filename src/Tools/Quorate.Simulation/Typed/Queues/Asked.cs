@@ -27,13 +27,16 @@ internal sealed class CallbackCommand(
 {
     private bool _isOver;
 
+    /// <summary>Gets or sets whether a member may refuse the command as invalid.</summary>
+    public bool MayBeInvalid { get; set; }
+
     internal override bool IsWanted => !_isOver;
 
     internal override void Write(ByteWriter into) => arguments(into);
 
     internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
     {
-        if (code == AnswerCode.Invalid)
+        if (code == AnswerCode.Invalid && !MayBeInvalid)
             throw new BreachException("AnswersFit", $"a command to {Kind} is refused: {rest.Text()}");
         Notify(code == AnswerCode.NoRoom ? Outcome.Never : Outcome.Answered, code, ref rest);
     }

@@ -25,10 +25,11 @@ internal sealed class OrderedQueueUser(ServedWorld world, TypedClient client, ul
 
     protected override void Ask()
     {
-        // Ordering keys are refused if a member has failed before it could announce their level.
-        _hasLevel = _hasLevel || World.HaveAllReached(Since.ItemTags);
         if (!_hasLevel)
+        {
+            BeginLevel();
             return;
+        }
         int queue = (int)Random.Below(Names.Length);
         switch (Random.Below(100))
         {
@@ -103,6 +104,15 @@ internal sealed class OrderedQueueUser(ServedWorld world, TypedClient client, ul
             arguments(w);
         };
 
+    /// <summary>Until one command has used the level of ordering keys, they are refused whenever a member is unreachable.</summary>
+    private void BeginLevel() =>
+        Send(
+            0,
+            QueueOperation.SetPolicy,
+            static w => w.Bool(false),
+            (outcome, code) => _hasLevel = (outcome, code) == (Outcome.Answered, AnswerCode.Done)
+        ).MayBeInvalid = true;
+
     private void Counted(Outcome outcome, AnswerCode code, ref ByteReader rest)
     {
         if (outcome != Outcome.Answered)
@@ -123,7 +133,7 @@ internal sealed class OrderedQueueUser(ServedWorld world, TypedClient client, ul
         Send(_drained, QueueOperation.Forget, static _ => { }, (outcome, _) => _drained += outcome == Outcome.Answered ? 1 : 0);
     }
 
-    private void Send(int queue, QueueOperation operation, Action<ByteWriter> arguments, Action<Outcome, AnswerCode> then) =>
+    private CallbackCommand Send(int queue, QueueOperation operation, Action<ByteWriter> arguments, Action<Outcome, AnswerCode> then) =>
         Do(
             PrimitiveKind.WorkQueue,
             Names[queue],
