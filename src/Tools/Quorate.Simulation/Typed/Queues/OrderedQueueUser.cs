@@ -130,7 +130,13 @@ internal sealed class OrderedQueueUser(ServedWorld world, TypedClient client, ul
     private void ForgetIds()
     {
         Work.Order.MayHaveForgotten = true;
-        Send(_drained, QueueOperation.Forget, static _ => { }, (outcome, _) => _drained += outcome == Outcome.Answered ? 1 : 0);
+        var command = Send(
+            _drained,
+            QueueOperation.Forget,
+            static _ => { },
+            (outcome, _) => _drained += outcome == Outcome.Answered ? 1 : 0
+        );
+        command.MayBeInvalid = !_hasLevel; // then no queue has ids
     }
 
     private CallbackCommand Send(int queue, QueueOperation operation, Action<ByteWriter> arguments, Action<Outcome, AnswerCode> then) =>
