@@ -4,19 +4,22 @@ namespace Quorate.Simulation.Tests.Support;
 internal static class SeededRun
 {
     /// <summary>Asserts that the run violates no invariant. The failure message has the command that reproduces it.</summary>
-    public static SimOutcome AssertPasses(ulong seed, SimOptions options)
-    {
-        var outcome = SimRun.Run(seed, options);
-        if (outcome.Broken is not null)
-            Assert.Fail($"{outcome.Broken} was violated. To reproduce it: {CommandOf(seed, options)}\n{outcome.Detail}");
-        return outcome;
-    }
+    public static SimOutcome AssertPasses(ulong seed, SimOptions options) => AssertAllPass(seed, 1, options)[0];
 
-    /// <summary>Asserts that each of <paramref name="count"/> consecutive seeds passes.</summary>
-    public static void AssertAllPass(ulong first, ulong count, SimOptions options)
+    /// <summary>Asserts that each of <paramref name="count"/> consecutive seeds passes. The message lists all that fail.</summary>
+    public static List<SimOutcome> AssertAllPass(ulong first, ulong count, SimOptions options)
     {
+        List<SimOutcome> outcomes = [];
+        List<string> failures = [];
         for (ulong seed = first; seed < first + count; seed++)
-            AssertPasses(seed, options);
+        {
+            var outcome = SimRun.Run(seed, options);
+            outcomes.Add(outcome);
+            if (outcome.Broken is not null)
+                failures.Add($"{outcome.Broken} was violated. To reproduce it: {CommandOf(seed, options)}\n{outcome.Detail}");
+        }
+        Assert.True(failures.Count == 0, string.Join('\n', failures));
+        return outcomes;
     }
 
     private static string CommandOf(ulong seed, SimOptions options)

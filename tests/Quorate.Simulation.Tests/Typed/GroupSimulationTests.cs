@@ -31,9 +31,8 @@ public class GroupSimulationTests(ITestOutputHelper output)
         var seen = new LockStats();
         var data = new DataStats();
         List<CommitStats> commits = [];
-        for (ulong seed = 1; seed <= (ulong)seeds; seed++)
+        foreach (var outcome in SeededRun.AssertAllPass(1, (ulong)seeds, s_options with { Protocol = protocol }))
         {
-            var outcome = SeededRun.AssertPasses(seed, s_options with { Protocol = protocol });
             seen.Add(outcome.Locks!);
             data.Add(outcome.Data!);
             commits.Add(outcome.Transactions!);

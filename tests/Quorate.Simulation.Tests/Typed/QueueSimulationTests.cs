@@ -30,9 +30,8 @@ public class QueueSimulationTests(ITestOutputHelper output)
             seeds = 1_000;
         var seen = new WorkStats();
         var locks = new LockStats();
-        for (ulong seed = 1; seed <= (ulong)seeds; seed++)
+        foreach (var outcome in SeededRun.AssertAllPass(1, (ulong)seeds, s_options with { Protocol = protocol }))
         {
-            var outcome = SeededRun.AssertPasses(seed, s_options with { Protocol = protocol });
             seen.Add(outcome.Work!);
             locks.Add(outcome.Locks!);
         }

@@ -45,22 +45,14 @@ public class TypedSimulationTests(ITestOutputHelper output)
     [Theory, InlineData("raft"), FullData("multi-paxos"), FullData("zab"), InlineData("totem"), InlineData("pbft")]
     public void Revocations_under_faults_never_give_a_lock_two_owners(string protocol)
     {
-        long revocations = 0;
-        for (ulong seed = 1; seed <= Amounts.Of(1, 300); seed++)
-        {
-            var outcome = SeededRun.AssertPasses(seed, Options with { World = WorldKind.Revocations, Protocol = protocol });
-            revocations += outcome.Locks!.Revocations;
-        }
-        Assert.True(revocations > 0, "no session was revoked");
+        var outcomes = SeededRun.AssertAllPass(1, Amounts.Of(1, 300), Options with { World = WorldKind.Revocations, Protocol = protocol });
+        Assert.True(outcomes.Exists(static outcome => outcome.Locks!.Revocations > 0), "no session was revoked");
     }
 
     /// <summary>False membership gossip among members and clients violates no other invariant (protocols/gossip.md, M6).</summary>
     [Fact]
-    public void False_membership_gossip_violates_no_other_invariant()
-    {
-        for (ulong seed = 1; seed <= Amounts.Of(1, 300); seed++)
-            SeededRun.AssertPasses(seed, Options with { World = WorldKind.Rumours });
-    }
+    public void False_membership_gossip_violates_no_other_invariant() =>
+        SeededRun.AssertAllPass(1, Amounts.Of(1, 300), Options with { World = WorldKind.Rumours });
 
     [Theory, InlineData("raft", 6), FullData("multi-paxos", 3), FullData("zab", 3), FullData("totem", 3), FullData("pbft", 4)]
     public void All_invariants_of_locks_and_data_hold(string protocol, int seeds)
@@ -69,9 +61,8 @@ public class TypedSimulationTests(ITestOutputHelper output)
             seeds = 1_000;
         var seen = new LockStats();
         var data = new DataStats();
-        for (ulong seed = 1; seed <= (ulong)seeds; seed++)
+        foreach (var outcome in SeededRun.AssertAllPass(1, (ulong)seeds, Options with { Protocol = protocol }))
         {
-            var outcome = SeededRun.AssertPasses(seed, Options with { Protocol = protocol });
             seen.Add(outcome.Locks!);
             data.Add(outcome.Data!);
         }
