@@ -6,7 +6,8 @@ namespace Quorate.Simulation.Served;
 internal static class TurnChecker
 {
     private const int WorkPerEntryByte = 24;
-    private const int RestoredSliceWork = SnapshotRestore.WorkPerByte * LogCompactor.SliceBytes;
+    private const int MinRowBytes = 32;
+    private const int RestoredSliceWork = (SnapshotRestore.WorkPerByte + Work.Change / MinRowBytes) * LogCompactor.SliceBytes;
 
     /// <param name="connections">The connections that the turn has read. Accepting them and answering their pings never waits.</param>
     public static void Check(int member, TurnMeter meter, int entryBytes, int connections)
