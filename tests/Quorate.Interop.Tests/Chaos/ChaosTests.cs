@@ -70,7 +70,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
                 "--data",
                 Path.Combine(directory, "members"),
             ],
-            Amounts.Full ? 1500 : 300
+            300 + 10 * kills
         );
         output.WriteLine(text + error);
         Assert.True(code == 0, text + error);
