@@ -15,6 +15,10 @@ internal sealed class SlowRequests(string host, int port) : IDisposable
     /// <summary>Sends the requests, and waits until the instance reads the upload.</summary>
     public void Open()
     {
+        // An instance's first request loads code and connects a client, so the stop could otherwise come before the poll waits.
+        using var first = new TcpClient { ReceiveTimeout = TimeoutMillis };
+        Send(first, "POST /api/queues/idle/take", "Content-Length: 0");
+        Expect(first, 204, "the first request");
         Send(_poll, "POST /api/queues/idle/take?wait=60s", "Content-Length: 0");
         Send(_upload, "PUT /api/maps/uploads/slow", "Content-Length: 1000\r\nExpect: 100-continue");
         Expect(_upload, 100, "the upload");
