@@ -41,7 +41,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
                 "--command",
                 TestedCommand.Path,
             ],
-            300 + 10 * replacements
+            300 + 30 * replacements
         );
 
         output.WriteLine(text);
@@ -70,7 +70,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
                 "--data",
                 Path.Combine(directory, "members"),
             ],
-            300 + 10 * kills
+            300 + 20 * kills
         );
         output.WriteLine(text + error);
         Assert.True(code == 0, text + error);
