@@ -71,7 +71,8 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
                 for (long until = Environment.TickCount64 + lasts; Environment.TickCount64 < until && _mayInject.IsSet; )
                     Wait(20);
                 lock (_lock)
-                    proxies.Post(links => links.Heal());
+                    if (_mayInject.IsSet) // otherwise Calm has healed the links, and a member may be lagging on purpose
+                        proxies.Post(links => links.Heal());
             }
         }
         catch (OperationCanceledException)
