@@ -47,13 +47,10 @@ public partial class LogTests
             warning.GetProperty("text").GetString(),
             StringComparison.Ordinal
         );
-        // A busy machine can log these at any time.
-        lines.RemoveAll(static l => l.GetProperty("event").GetInt32() == (int)LogEvent.SlowTurn);
-        Assert.Equal(
-            ["stopping: SIGTERM; finishing work in progress", "stopped: SIGTERM"],
-            lines[^2..].Select(l => l.GetProperty("text").GetString())
-        );
-        Assert.Equal([(int)LogEvent.Stopping, (int)LogEvent.Stopped], lines[^2..].Select(l => l.GetProperty("event").GetInt32()));
+        // The member works until it has stopped, so other events can come between these two.
+        var events = lines.ConvertAll(static l => ((LogEvent)l.GetProperty("event").GetInt32(), l.GetProperty("text").GetString()));
+        Assert.Single(events, (LogEvent.Stopping, "stopping: SIGTERM; finishing work in progress"));
+        Assert.Equal((LogEvent.Stopped, "stopped: SIGTERM"), events[^1]);
 
         string interrupted = Run(data, ChildProcess.SigInt, "--log-level", "debug");
         Assert.DoesNotContain("did not shut down cleanly", interrupted, StringComparison.Ordinal);
