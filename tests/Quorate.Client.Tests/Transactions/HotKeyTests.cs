@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Quorate.Client.Tests.Transactions;
 
 /// <summary>Tests the cost and the order of updates and transactions on one key. Each log command takes one version.</summary>
-public sealed class HotKeyTests(KeyedMemberFixture member) : IClassFixture<KeyedMemberFixture>, IAsyncLifetime
+public sealed class HotKeyTests(StoppedClockMemberFixture member) : IClassFixture<StoppedClockMemberFixture>, IAsyncLifetime
 {
     private readonly FakeTimeProvider _time = new();
     private readonly List<QuorateClient> _clients = [];
