@@ -16,8 +16,14 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
 
     private static string[] Rules => Read("deploy/prometheus/alerts.yml").Split("- alert: ")[1..];
 
+    /// <summary>Each case evaluates all rules. That takes about ten seconds of CPU time, beside the clusters of the other classes.</summary>
     [NeedsFact(Needs.Promtool)]
-    public void The_rule_tests_pass() => Run(Prerequisites.Promtool, "test", "rules", Path.Combine(Checkout.Root, RuleTests));
+    public void The_rule_tests_pass()
+    {
+        string file = Path.Combine(Checkout.Root, RuleTests);
+        var (code, output, error) = ChildProcess.Run([Prerequisites.Promtool, "test", "rules", file], seconds: 300);
+        Assert.True(code == 0, output + error);
+    }
 
     [Fact]
     public void Every_alert_has_a_rule_test_and_a_section_in_the_guide()
