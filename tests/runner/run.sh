@@ -9,9 +9,12 @@ check_Workflow() {
     actionlint
 }
 
-# execute JOB DLL FILTER: runs a job within the time limit, and prints its log. A .trx file gets the time of each test.
+# The seconds after which a job counts as hung. A cpu job may first have to wait until the whole timed lane has finished.
+declare -A time_limits=([timed]=2400 [cpu]=6000)
+
+# execute LANE JOB DLL FILTER: runs a job within the time limit, and prints its log. A .trx file gets the time of each test.
 execute() {
-    local job=$1 dll=$2 filter=$3 settings=() seconds=2400 dotnet8=$results/programs/dotnet8
+    local job=$2 dll=$3 filter=$4 settings=() seconds=${time_limits[$1]} dotnet8=$results/programs/dotnet8
     [ "$dll" != - ] || { "check_$job"; return; }
     [ "$tier" != full ] || seconds=48000
     if [[ $dll == */net8.0/* ]]; then
@@ -28,7 +31,7 @@ execute() {
     [[ $job != *.Exclusive ]] || settings+=(xUnit.ParallelizeTestCollections=false)
     # The longest simulations are jobs of one test. Profile-guided optimization pays off for them after about three minutes.
     [[ $job != Simulation.*.[0-9]* ]] || local -x DOTNET_TieredPGO=1
-    timeout -k 10 $seconds dotnet test "$dll" ${filter:+--filter "$filter"} --results-directory "$results" \
+    timeout -k 10 "$seconds" dotnet test "$dll" ${filter:+--filter "$filter"} --results-directory "$results" \
         --logger "console;verbosity=minimal" --logger "trx;LogFileName=$job.trx" -- "${settings[@]}"
 }
 
@@ -48,6 +51,7 @@ count() {
         case $code in
             0) echo "  Failed $job: it ran no test" ;;
             124) echo "  Failed $job: it exceeded its time limit" ;;
+            137) echo "  Failed $job: it was killed, at its time limit or for lack of memory" ;;
             *) echo "  Failed $job: it exited with code $code" ;;
         esac >>"$log"
     fi
@@ -55,14 +59,14 @@ count() {
 }
 
 run_job() {
-    local job=$1 needs=$2 dll=$3 filter=${*:4} log=$results/$1.log TIMEFORMAT='%0R %0U %0S' code wall user system counts
+    local lane=$1 job=$2 needs=$3 dll=$4 filter=${*:5} log=$results/$2.log TIMEFORMAT='%0R %0U %0S' code wall user system counts
     rm -f "$results/$job.count"
     if [ -e "$results/builds/$needs.failed" ]; then
         { print_errors "$results/builds/$needs.log"; echo "  Failed $job: the $needs build failed; see $results/builds/$needs.log"; } >"$log"
         record "$job" 0 1 0 0 0
         return
     fi
-    { time execute "$job" "$dll" "$filter" >"$log" 2>&1 </dev/null 8>&-; } 2>"$results/$job.time"
+    { time execute "$lane" "$job" "$dll" "$filter" >"$log" 2>&1 </dev/null 8>&-; } 2>"$results/$job.time"
     code=$?
     read -r wall user system < <(tail -n 1 "$results/$job.time")
     read -ra counts < <(count "$job" "$dll" $code)
@@ -73,7 +77,7 @@ run_job() {
 work() {
     local queue=$results/$1.queue job
     while read -ra job < <({ flock 9; sed -n 1p "$queue"; sed -i 1d "$queue"; } 9>"$queue.lock"); do
-        run_job "${job[@]}"
+        run_job "$1" "${job[@]}"
     done
 }
 
