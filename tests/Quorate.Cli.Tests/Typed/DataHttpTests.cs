@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
+using Quorate.Client;
 using Quorate.Http;
 using Quorate.Http.Data;
 using Quorate.Http.Responses;
@@ -283,6 +284,18 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
             return Task.CompletedTask;
         });
         Assert.Equal(204, third.Response.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_request_whose_client_was_disposed_is_told_that_the_member_has_stopped()
+    {
+        using var body = new MemoryStream();
+        var context = new DefaultHttpContext { Response = { Body = body } };
+
+        await new DataRequestRunner(1).RunAsync(context, static _ => throw ConnectedClient.Closed());
+
+        Assert.Equal(503, context.Response.StatusCode);
+        Assert.Contains("this member has stopped", Encoding.UTF8.GetString(body.ToArray()), StringComparison.Ordinal);
     }
 
     [Fact]

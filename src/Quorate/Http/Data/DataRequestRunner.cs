@@ -44,6 +44,10 @@ internal sealed class DataRequestRunner(RequestSlots slots)
                 );
             await RefuseAsync(context, code, reason.ReplaceLineEndings(" "), unavailable).ConfigureAwait(false);
         }
+        catch (ObjectDisposedException) // its message addresses the owner of a client, which the caller is not
+        {
+            await RefuseAsync(context, 503, "this member has stopped or restarted; try again", unavailable).ConfigureAwait(false);
+        }
         catch (Exception error) when (StatusCodeOf(error) is { } code)
         {
             await RefuseAsync(context, code, error.Message.ReplaceLineEndings(" "), unavailable).ConfigureAwait(false);
@@ -55,7 +59,7 @@ internal sealed class DataRequestRunner(RequestSlots slots)
         error switch
         {
             BadHttpRequestException bad => bad.StatusCode,
-            ObjectDisposedException or QuorateUnavailableException => 503,
+            QuorateUnavailableException => 503,
             QuorateNotAllowedException => 503, // a member of an older release does not accept this member's login
             NoGroupException => 404,
             GossipGroupException => 400,
