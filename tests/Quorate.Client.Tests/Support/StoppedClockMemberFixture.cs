@@ -2,7 +2,7 @@ using Quorate.Primitives;
 
 namespace Quorate.Client.Tests.Support;
 
-/// <summary>Runs a member whose running time stands still, so that no row or reservation expires, however busy the machine is.</summary>
+/// <summary>Runs a member whose running time does not advance, so that no reservation expires, however busy the machine is.</summary>
 public sealed class StoppedClockMemberFixture() : KeyedMemberFixture(new StoppedClock())
 {
     private sealed class StoppedClock : ITestClock
