@@ -16,7 +16,7 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
 
     private static string[] Rules => Read("deploy/prometheus/alerts.yml").Split("- alert: ")[1..];
 
-    /// <summary>Each case evaluates all rules. That takes about ten seconds of CPU time, beside the clusters of the other classes.</summary>
+    /// <summary>Each case evaluates all rules. That takes about ten CPU seconds, beside the clusters of other classes.</summary>
     [NeedsFact(Needs.Promtool)]
     public void The_rule_tests_pass()
     {
