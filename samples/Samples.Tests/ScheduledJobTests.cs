@@ -31,14 +31,22 @@ public sealed class ScheduledJobTests
         one.Dispose(); // kills it at an arbitrary point
         await second;
 
+        using var connection = new SqliteConnection("Data Source=" + file + ";Pooling=false");
+        connection.Open();
+        // A reader blocks commits, here for two periods of the job.
+        Execute(connection, "BEGIN; SELECT balance FROM account");
+        await Task.Delay(TimeSpan.FromSeconds(1));
+        Execute(connection, "COMMIT");
+
         // Simulates a later holder, as if both instances had been paused.
-        using (var connection = new SqliteConnection("Data Source=" + file + ";Pooling=false"))
-        {
-            connection.Open();
-            using var command = connection.CreateCommand();
-            command.CommandText = "UPDATE account SET fence = 9223372036854775807";
-            command.ExecuteNonQuery();
-        }
+        Execute(connection, "UPDATE account SET fence = 9223372036854775807");
         Assert.Equal("A later holder of the lock has used the account.", await two.ReadAfterAsync("Skipped this run:"));
+    }
+
+    private static void Execute(SqliteConnection connection, string sql)
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = sql;
+        command.ExecuteNonQuery();
     }
 }

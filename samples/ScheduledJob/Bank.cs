@@ -51,11 +51,20 @@ internal sealed class Bank
     {
         await using var connection = new SqliteConnection(_database);
         await connection.OpenAsync(cancellationToken);
+        // An explicit commit waits for readers. SQLite's implicit one fails if the statement has returned a row.
+        await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
         await using var command = connection.CreateCommand();
         command.CommandText = sql;
         command.Parameters.AddWithValue("$fence", fence.Token);
         command.Parameters.AddWithValue("$balance", balance);
         command.Parameters.AddWithValue("$paid", paid);
+        var account = await ReadRowAsync(command, cancellationToken);
+        await transaction.CommitAsync(cancellationToken);
+        return account;
+    }
+
+    private static async Task<(long Balance, long Paid)> ReadRowAsync(SqliteCommand command, CancellationToken cancellationToken)
+    {
         await using var row = await command.ExecuteReaderAsync(cancellationToken);
         return await row.ReadAsync(cancellationToken)
             ? (row.GetInt64(0), row.GetInt64(1))
