@@ -23,6 +23,11 @@ public class QueueSimulationTests(ITestOutputHelper output)
         Assert.True(seen is { Ordered: > 20, Duplicates: > 0, Revived: > 0 }, seen.ToString());
     }
 
+    /// <summary>In this seed, a client hears of its grant after another one has taken the item over and completed it.</summary>
+    [Fact]
+    public void A_grant_that_outlasts_its_reservation_is_not_delivered() =>
+        SeededRun.AssertPasses(856, s_options with { Protocol = "zab" });
+
     [Theory, InlineData("raft", 1), FullData("zab", 1), FullData("totem", 1)]
     public void All_invariants_of_queues_and_related_primitives_hold(string protocol, int seeds)
     {

@@ -53,13 +53,13 @@ internal sealed class OrderedTake(
         _taken = (taken.Id, DataRows.Number(taken.Value));
     }
 
+    /// <inheritdoc cref="SimTakeRequest.OnGranted"/>
     protected internal override void OnGranted()
     {
-        _holding = new Holding(client.Number, new SimWaiterId(client.Core.SessionId, JoinNumber), Token, () =>
-            State == WaiterState.Held && client.Now.Micros < Math.Min(client.Core.LostAt, HeldUntil)
-        );
-        client.TraceLine($"has ordered item {_taken.Value}: {_holding}");
-        Item = world.Work.Order.Given(_taken.Value, _taken.Id, _holding, world.Schedule.NowMicros);
+        if (IsLate)
+            client.TraceLine($"hears late of ordered item {_taken.Value}");
+        else
+            Deliver();
         granted(this);
     }
 
@@ -78,4 +78,13 @@ internal sealed class OrderedTake(
     }
 
     protected internal override void OnUnavailable(string reason) => ended(this);
+
+    private void Deliver()
+    {
+        _holding = new Holding(client.Number, new SimWaiterId(client.Core.SessionId, JoinNumber), Token, () =>
+            State == WaiterState.Held && client.Now.Micros < Math.Min(client.Core.LostAt, HeldUntil)
+        );
+        client.TraceLine($"has ordered item {_taken.Value}: {_holding}");
+        Item = world.Work.Order.Given(_taken.Value, _taken.Id, _holding, world.Schedule.NowMicros);
+    }
 }

@@ -53,13 +53,13 @@ internal sealed class SimTakeRequest(
         (Id, Value) = (taken.Id, DataRows.Number(taken.Value));
     }
 
+    /// <summary>A late grant is no delivery: its reservation may have ended, so no worker gets the item unless it is extended.</summary>
     protected internal override void OnGranted()
     {
-        Holding = new Holding(client.Number, new SimWaiterId(client.Core.SessionId, JoinNumber), Token, () =>
-            !_isOver && State == WaiterState.Held && client.Now.Micros < Math.Min(client.Core.LostAt, HeldUntil)
-        );
-        client.TraceLine($"has item {Value}: {Holding}");
-        world.Work.Items.Given(Value, Holding);
+        if (IsLate)
+            client.TraceLine($"hears late of item {Value}");
+        else
+            Deliver();
         user.Granted(this);
     }
 
@@ -79,6 +79,15 @@ internal sealed class SimTakeRequest(
     }
 
     protected internal override void OnUnavailable(string reason) => user.Over(this);
+
+    private void Deliver()
+    {
+        Holding = new Holding(client.Number, new SimWaiterId(client.Core.SessionId, JoinNumber), Token, () =>
+            !_isOver && State == WaiterState.Held && client.Now.Micros < Math.Min(client.Core.LostAt, HeldUntil)
+        );
+        client.TraceLine($"has item {Value}: {Holding}");
+        world.Work.Items.Given(Value, Holding);
+    }
 }
 
 /// <summary>A producer that waits with its item for capacity in a queue.</summary>
