@@ -27,13 +27,16 @@ internal sealed class StopRequest(QuorateOptions options, IEventLog eventLog, Ac
     /// <summary>Begins the stop, and keeps the member running for the application.</summary>
     public Task DrainAsync()
     {
-        Send(LifecycleInput.StopBegan); // first, because Kubernetes may take long to answer
+        Send(LifecycleInput.StopBegan);
         return BeginAsync();
     }
 
     /// <summary>Begins the stop, and completes when the lifecycle has been told whether the disk returns.</summary>
     public async Task BeginAsync()
     {
+        // Kubernetes may take long to answer. Meanwhile, a pod that stops as well must not choose this one as its successor.
+        if (options.StatefulSetPod.Length > 0)
+            Send(LifecycleInput.StopBegan);
         _begun.TrySetResult();
         if (await _isForGood.Value.ConfigureAwait(false))
             Send(LifecycleInput.DiskWillNotReturn);

@@ -14,7 +14,8 @@ internal sealed class ApiServer
             def do_GET(self):
                 allowed = self.path == '/apis/apps/v1/namespaces/prod/statefulsets/quorate' and self.headers['Authorization'] == 'Bearer pod'
                 body = open('set.json', 'rb').read() if allowed else b''
-                self.send_response(503 if time.time() < os.path.getmtime('set.json') + 2 and body else 200 if body else 403)
+                pod = int(self.client_address[0].split('.')[-1])
+                self.send_response(503 if time.time() < os.path.getmtime('set.json') + 2 * pod and body else 200 if body else 403)
                 self.send_header('Content-Length', len(body))
                 self.end_headers()
                 self.wfile.write(body)
@@ -41,7 +42,10 @@ internal sealed class ApiServer
         containers.Run(Containers.Outsider with { Mounts = [Account] }, Prerequisites.Python, "-c", Program, Account.Path, Port);
     }
 
-    /// <summary>Sets the replicas. The server then answers with 503 for two seconds, so the pods must retry.</summary>
+    /// <summary>
+    /// Sets the replicas. The server then answers the first pod with 503 for two seconds, the second for four, and so on. The pods must
+    /// therefore retry, and those that stop together learn the reason at different times.
+    /// </summary>
     public void Scale(int replicas) => Write("set.json", $$"""{ "spec": { "replicas": {{replicas}}, "ordinals": { "start": 1 } } }""");
 
     private void Write(string name, string text) => File.WriteAllText(Path.Combine(_volume, name), text);
