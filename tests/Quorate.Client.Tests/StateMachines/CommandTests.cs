@@ -123,13 +123,16 @@ public class CommandTests : MachineTest
         Hanging.Released.Set();
     }
 
+    /// <summary>Stores the last snapshot first, as a host does. Otherwise, the commands could complete during that step by chance.</summary>
     [Fact]
     public async Task Closing_a_copy_completes_the_commands_that_it_has_accepted()
     {
-        var bank = await OpenAsync<Bank>();
-        var sent = Task.WhenAll(Enumerable.Range(0, 40).Select(_ => bank.ExecuteAsync(new Deposit("ada", 1, new string('x', 70_000)))));
+        var bank = (OpenMachine<Bank>)await OpenAsync<Bank>();
+        await bank.TryStoreSnapshotAsync(CancellationToken.None);
+        var fillsOneRecord = new Deposit("ada", 1, new string('x', 70_000));
+        var sent = Task.WhenAll(bank.ExecuteAsync(fillsOneRecord), bank.ExecuteAsync(fillsOneRecord));
         await bank.DisposeAsync();
-        Assert.Equal(40, (await sent)[^1]);
+        Assert.Equal(2, (await sent)[^1]);
     }
 
     [Fact]
