@@ -20,7 +20,7 @@ env:
   DOTNET_NOLOGO: 1
 
 jobs:
-  # ./test --all for each change, and ./test --full every night. ./test installs Debian's packages itself, as root.
+  # ./test --mutants for each change, and ./test --full every night. ./test installs Debian's packages itself, as root.
   linux:
     runs-on: ubuntu-latest
     timeout-minutes: 360
@@ -32,7 +32,7 @@ jobs:
       matrix:
         part: [1, 2, 3, 4, 5]
     env:
-      TIER: ${{ github.event_name == 'schedule' && 'full' || 'all' }}
+      TIER: ${{ github.event_name == 'schedule' && 'full' || 'mutants' }}
     steps:
       - name: Install what the checkout and the SDK need
         run: |

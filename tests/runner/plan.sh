@@ -129,7 +129,7 @@ plan_project() {
         fi
         echo "$lane $name $needs $dll ${rest%&}"
     fi
-    if [ "$tier" != quick ] && uses_trait "$project" Category Mutants; then
+    if $mutants && uses_trait "$project" Category Mutants; then
         echo "$lane $name.Mutants mutants ${dll/bin/bin/mutants} ${filter}Category=Mutants"
     fi
     ! uses_wine "$project" || plan_wine "$project" "$name"
