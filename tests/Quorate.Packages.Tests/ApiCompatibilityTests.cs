@@ -10,7 +10,7 @@ public class ApiCompatibilityTests(PackageFeed feed)
     [Theory, OlderReleases, Trait("Tier", "Full")]
     public void The_packages_contain_the_whole_api_of_each_older_release(string release) => AssertCompatible(release);
 
-    [Theory, NewestRelease]
+    [Theory, NewestRelease, Trait("Tier", "Full")]
     public void A_package_that_lacks_types_of_its_baseline_is_refused(string release)
     {
         var result = Validate(release, "-p:Only=Quorate.DistributedLock", "-p:BaselinePackage=Quorate.Client");

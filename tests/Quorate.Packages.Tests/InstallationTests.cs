@@ -7,7 +7,7 @@ namespace Quorate.Packages.Tests;
 [Collection(nameof(PackageFeed))]
 public class InstallationTests(PackageFeed feed)
 {
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_program_with_the_package_runs_members() => AssertClientWorks(CompileClientAheadOfTime());
 
     /// <summary>Without tiered compilation, no method is compiled twice, so the count does not depend on timing.</summary>
@@ -111,10 +111,7 @@ public class InstallationTests(PackageFeed feed)
     {
         string folder = feed.CreateProgram("ahead", "Client", ReferenceTo("Quorate.Client"));
         AddNuGetOrg(folder); // for the compiler and the abstractions
-
-        // The compiler reports the same warnings without optimization and symbols, in less time.
-        string[] options = Amounts.Full ? [] : ["-p:Optimize=false", "-p:NativeDebugSymbols=false", "-p:StripSymbols=false"];
-        feed.Run(folder, ["dotnet", "publish", "-c", "Release", "-v", "quiet", "-m:1", "--use-current-runtime", "-o", "out", .. options]);
+        feed.Run(folder, "dotnet", "publish", "-c", "Release", "-v", "quiet", "-m:1", "--use-current-runtime", "-o", "out");
         return Path.Join(folder, "out", "Client");
     }
 

@@ -41,18 +41,11 @@ public class ReleaseArchiveTests(PackageFeed feed)
         Assert.EndsWith(" (native)\n", feed.Run(folder, Path.Join(folder, "quorate"), "--version"), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void The_archive_runs_without_dotnet()
     {
         string folder = feed.PathOf("release");
-        string[] build = [Checkout.PathOf("deploy/build-release"), "--output", folder, Runtime];
-
-        // ./test has built the libraries, and has compiled them ahead of time for ./quorate. Only --full repeats both.
-        string repeat = Amounts.Full ? "true" : "false";
-        var fastCompression = ("GZIP", "-1");
-        PackageFeed
-            .RunInCheckout(build, ("BuildProjectReferences", repeat), ("PublishReadyToRun", repeat), fastCompression)
-            .AssertSuccess();
+        PackageFeed.RunInCheckout([Checkout.PathOf("deploy/build-release"), "--output", folder, Runtime]).AssertSuccess();
 
         feed.Run(folder, "bash", "-c", Install);
         string printed = feed.Run(folder, PackageFeed.AtNormalPriority("bash", "-c", Use));

@@ -44,7 +44,7 @@ public sealed class ApplicationRollbackTests(ITestOutputHelper output) : IDispos
         );
     }
 
-    [Theory, NewestRelease]
+    [Theory, NewestRelease, Trait("Tier", "Full")]
     public void Separate_members_are_upgraded_and_rolled_back_under_an_application(string release)
     {
         var old = EarlierRelease.Named(release);

@@ -47,7 +47,7 @@ public sealed class LessonPageTests(LessonServer server) : IClassFixture<LessonS
     }
 
     [NeedsTheory(Needs.Chromium)]
-    [InlineData(5, "en-US"), InlineData(11, "zh-CN"), InlineData(19, "zh-CN"), InlineData(22, "en-US"), InlineData(24, "zh-CN")]
+    [InlineData(5, "en-US"), FullData(11, "zh-CN"), FullData(19, "zh-CN"), FullData(22, "en-US"), InlineData(24, "zh-CN")]
     public async Task The_keyboard_plays_a_lesson_to_its_end_and_opens_the_next(int number, string locale)
     {
         await using var tab = await ConsoleTab.OpenAsync($"{server.Address}#lesson={number}", locale);

@@ -6,7 +6,7 @@ namespace Quorate.Client.Tests.Values;
 [Trait("Tier", "Slow")]
 public class GeneratorTests
 {
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void Both_releases_of_a_generated_type_observe_the_same_data_alike()
     {
         Assert.All(TypeGenerator.Generate(150, MemberKind.Objects), change => Assert.DoesNotContain("Exception", change.Expected));

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Quorate.Contract.Tests.Client;
 
 /// <summary>Kills the leader of three members with a secret, while each client holds a lock. It also is a benchmark (bench/README.md).</summary>
-[Trait("Category", "Exclusive")]
+[Trait("Category", "Exclusive"), Trait("Tier", Tier.FullOnNet8)]
 public sealed class MassReconnectTests(ITestOutputHelper output)
 {
     /// <summary>The figure that is printed varies by chance, so the test fails only far above the usual share.</summary>

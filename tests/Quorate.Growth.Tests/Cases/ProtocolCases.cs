@@ -11,7 +11,7 @@ internal static class ProtocolCases
 
     private static readonly AgreementOptions s_earlySnapshots = new() { SnapshotBytes = 64 * 1024, TrailingBytes = 0 };
 
-    private static readonly string[] s_protocols = ["zab", "multi-paxos", "totem", "pbft"];
+    private static readonly string[] s_protocols = Amounts.Full ? ["zab", "multi-paxos", "totem", "pbft"] : ["totem"];
 
     private static readonly string[] s_subjects = ["sessions expire", "session closes", "stored values", "map is followed", "sweep"];
 

@@ -9,18 +9,6 @@ namespace Quorate.Interop.Tests.Chaos;
 /// </summary>
 public sealed class ChaosTests(ITestOutputHelper output)
 {
-    /// <summary>Gets the runs. Only ./test --full uses the other protocols, whose members OutagesTests kills in every run.</summary>
-    public static TheoryData<string, int> Kills =>
-        Amounts.Full
-            ? new()
-            {
-                { "raft", 200 },
-                { "multi-paxos", 80 },
-                { "zab", 80 },
-                { "totem", 80 },
-            }
-            : new() { { "raft", 4 } };
-
     [Theory, InlineData("raft", 300), InlineData("zab", 9), InlineData("multi-paxos", 9)]
     [Trait("Tier", "Full")]
     public void Deployments_lose_no_write_no_change_and_no_lock(string protocol, int replacements)
@@ -49,8 +37,8 @@ public sealed class ChaosTests(ITestOutputHelper output)
         Assert.Matches("(?s)start first.*stop first.*all at once.*scale.*kill a voter.*no violation in [1-9]", text);
     }
 
-    [Theory]
-    [MemberData(nameof(Kills))]
+    [Theory, InlineData("raft", 200), InlineData("multi-paxos", 80), InlineData("zab", 80), InlineData("totem", 80)]
+    [Trait("Tier", "Full")]
     public void All_guarantees_hold_while_members_are_killed_and_paused(string protocol, int kills)
     {
         string directory = Scratch.NewDirectory();
@@ -64,9 +52,9 @@ public sealed class ChaosTests(ITestOutputHelper output)
                 "--kills",
                 kills.ToString(CultureInfo.InvariantCulture),
                 "--clients",
-                Amounts.Full ? "9" : "4",
+                "9",
                 "--seed",
-                Amounts.Full ? "2" : "1",
+                "2",
                 "--data",
                 Path.Combine(directory, "members"),
             ],
@@ -76,7 +64,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         Assert.True(code == 0, text + error);
         Assert.Contains("violations", text, StringComparison.Ordinal);
         Assert.InRange(Number(@"kills and pauses\W+([0-9,]+) ", text), kills, 2 * kills);
-        // The seed chooses the faults, and a short run must include both kinds.
+        // The seed chooses the faults, and the run must include both kinds.
         Assert.Contains("kill -9", text, StringComparison.Ordinal);
         Assert.Contains("SIGSTOP", text, StringComparison.Ordinal);
         // A run without operations would also report no violations.
@@ -86,7 +74,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         Assert.False(Directory.Exists(Path.Combine(directory, "members")), "The data must be kept only after a violation.");
     }
 
-    [NeedsTheory(Needs.LoopDevices), InlineData("--members"), InlineData("--join")]
+    [NeedsTheory(Needs.LoopDevices), FullData("--members"), InlineData("--join")]
     public void Transactions_are_strictly_serializable_through_power_cuts(string forming)
     {
         string directory = Scratch.NewDirectory();
@@ -109,7 +97,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         AssertNoDeviceRemains(directory);
     }
 
-    [NeedsTheory(Needs.LoopDevices), InlineData("session-reads"), InlineData("unsynced")]
+    [NeedsTheory(Needs.LoopDevices), InlineData("session-reads"), InlineData("unsynced"), Trait("Tier", "Full")]
     public void The_history_of_an_unsafe_configuration_is_rejected(string control)
     {
         string directory = Scratch.NewDirectory();
@@ -121,7 +109,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         AssertNoDeviceRemains(directory);
     }
 
-    [NeedsFact(Needs.LoopDevices)]
+    [NeedsFact(Needs.LoopDevices), Trait("Tier", "Full")]
     public void Without_the_privilege_to_mount_it_says_so_and_runs_the_other_faults()
     {
         string[] withoutPrivilege = ["setpriv", "--bounding-set", "-sys_admin", "--inh-caps", "-sys_admin"];

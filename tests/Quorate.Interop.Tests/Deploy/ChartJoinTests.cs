@@ -54,7 +54,7 @@ public sealed class ChartJoinTests
     }
 
     /// <summary>Pods that keep their credential are replaced in turn. A new cluster secret needs all to be replaced at once.</summary>
-    [NeedsTheory(Needs.Helm | Needs.Namespaces), InlineData(WithTls, WithTls, 1), InlineData("", WithSecret, 3)]
+    [NeedsTheory(Needs.Helm | Needs.Namespaces), InlineData(WithTls, WithTls, 1), FullData("", WithSecret, 3)]
     [FullData("secret.secretName=shared", "secret.secretName=shared", 1)]
     public void A_release_with_listed_members_is_converted(string before, string after, int podsAtOnce)
     {

@@ -1,7 +1,7 @@
 namespace Quorate.Interop.Tests.Recorder;
 
 /// <summary>Records members under kazoo load, kills the leader, and replays each recording (docs/internals/decisions/0011).</summary>
-/// <remarks>The first member is recorded as the leader and then as a follower. Only ./test --full also records the other two.</remarks>
+/// <remarks>The first member is recorded as the leader and then as a follower.</remarks>
 public sealed class RecorderTests
 {
     private static string Replay(string record, string key, string name, int expected)
@@ -13,12 +13,11 @@ public sealed class RecorderTests
 
     private static string Newest(string record) => Directory.GetFiles(record, "*.record").Order(StringComparer.Ordinal).Last();
 
-    [NeedsFact(Needs.Kazoo)]
+    [NeedsFact(Needs.Kazoo), Trait("Tier", "Full")]
     public void The_recording_of_each_member_replays_cleanly()
     {
         using var e = ProcessCluster.Create(3);
-        var recorded = e.Members.Take(Amounts.Full ? 3 : 1).ToList();
-        foreach (var member in recorded)
+        foreach (var member in e.Members)
             (member.Program, member.Arguments) = (TestedCommand.Managed, ["--record", member.RecordDirectory]);
         e.StartAll();
         var killed = e[0];
@@ -59,7 +58,7 @@ public sealed class RecorderTests
         KazooScript.Run("watchers", e);
         foreach (var member in e.Members)
             Assert.Equal(0, member.Stop());
-        foreach (var member in recorded)
+        foreach (var member in e.Members)
         {
             string output = Replay(member.RecordDirectory, Path.Combine(member.Data, "record.key"), "member" + member.Id, 0);
             Assert.Contains("the member stopped: asked to", output, StringComparison.Ordinal);

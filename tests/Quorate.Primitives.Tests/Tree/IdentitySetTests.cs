@@ -7,7 +7,7 @@ namespace Quorate.Primitives.Tests.Tree;
 /// <summary>Compares the indexed check of access lists with one that tries every pair of an entry and an identity.</summary>
 public class IdentitySetTests
 {
-    [Theory, InlineData(1), InlineData(2), InlineData(3)]
+    [Theory, InlineData(1), FullData(2), FullData(3)]
     public void A_check_grants_what_any_pair_of_an_entry_and_an_identity_grants(ulong seed)
     {
         var random = new Prng(seed);

@@ -27,7 +27,7 @@ public class LargeClusterTests
         );
     }
 
-    [Fact, Trait("Tier", "Slow")]
+    [Fact, Trait("Tier", "Full")]
     public void A_member_of_the_largest_cluster_remembers_the_directories_of_all_peers()
     {
         var cluster = Grow(3, Limits.MaxMembers);

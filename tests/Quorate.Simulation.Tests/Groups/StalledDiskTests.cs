@@ -11,7 +11,7 @@ public class StalledDiskTests
 {
     private const long Second = 1_000_000;
 
-    [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab")]
+    [Theory, InlineData("raft"), FullData("multi-paxos"), FullData("zab")]
     public void A_member_whose_disk_stalls_stops_leading_and_serving_and_then_returns(string protocol)
     {
         var cluster = Form(protocol);
@@ -27,7 +27,7 @@ public class StalledDiskTests
         cluster.AwaitWrites(20);
     }
 
-    [Theory, InlineData("raft", true), InlineData("raft", false), InlineData("multi-paxos", true), InlineData("zab", true)]
+    [Theory, InlineData("raft", true), InlineData("raft", false), FullData("multi-paxos", true), FullData("zab", true)]
     public void A_member_whose_disk_stalls_counts_as_a_copy_of_no_partition(string protocol, bool writesToRoot)
     {
         var cluster = Form(protocol);

@@ -1,7 +1,7 @@
 namespace Quorate.Simulation.Tests.Typed;
 
 /// <summary>Runs seeds of the simulation of groups that once failed.</summary>
-[Trait("Tier", "Slow")]
+[Trait("Tier", "Full")]
 public class GroupRegressionTests
 {
     private static readonly SimOptions s_options = new() { World = WorldKind.Groups, FaultMicros = 6_000_000 };

@@ -36,7 +36,7 @@ public class TypedSimulationTests(ITestOutputHelper output)
     /// late because PBFT's timeout has grown, and a write's answer that overtakes the reply to a concurrent read.
     /// </summary>
     [Theory, InlineData("raft", 439), InlineData("pbft", 493), InlineData("totem", 609), InlineData("pbft", 557)]
-    [InlineData("multi-paxos", 352), InlineData("zab", 557)]
+    [InlineData("multi-paxos", 352), InlineData("zab", 557), Trait("Tier", "Full")]
     public void Earlier_failures_stay_fixed(string protocol, ulong seed)
     {
         SeededRun.AssertPasses(seed, Options with { Protocol = protocol });

@@ -5,8 +5,10 @@ namespace Quorate.Integrations.Tests.Services.Search;
 /// <summary>Draws sick instances and orders of handlers, and judges where the requests went and which of them failed.</summary>
 public sealed class SickInstanceSearch(ITestOutputHelper output)
 {
+    /// <summary>Every fifth of the first 100 seeds is enough to draw each sickness and each order of handlers.</summary>
     [Fact]
-    public Task Drawn_cases_keep_the_rules() => AssertAsync(Enumerable.Range(0, (int)Amounts.Seeds(96, 960)).Select(SickCase.Draw));
+    public Task Drawn_cases_keep_the_rules() =>
+        AssertAsync(Enumerable.Range(0, (int)Amounts.Seeds(20, 960)).Select(static i => SickCase.Draw(i * (int)Amounts.Of(5, 1))));
 
     [Theory]
     [InlineData(Handlers.Resilience, Sickness.Errors, 3, 1)] // the circuit breaker opened for the whole service

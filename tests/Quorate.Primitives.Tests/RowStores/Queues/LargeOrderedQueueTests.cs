@@ -56,7 +56,7 @@ public sealed class LargeOrderedQueueTests
         }
     }
 
-    [Theory, InlineData(1), InlineData(Many)]
+    [Theory, InlineData(1), FullData(Many)]
     public void A_take_and_a_completion_cost_no_more_than_in_a_short_queue_and_clearing_leaves_no_row(int keys)
     {
         var large = Loaded(Many, i => Entry(TaggedEntry.Item, i % keys));
