@@ -27,7 +27,7 @@ public class VariedSimulationTests(ITestOutputHelper output)
     }
 
     /// <summary>Guards against faults that are too mild. The search starts at a seed that is known to reach the path.</summary>
-    [Theory]
+    [Theory, Trait("Tier", "Slow")]
     [InlineData("raft", nameof(CoreEvent.EntryDiscarded), 3)]
     [InlineData("multi-paxos", nameof(CoreEvent.HoleClosed), 47)]
     public void The_faults_reach_a_rare_recovery_path(string protocol, string note, ulong recordedSeed)

@@ -90,7 +90,7 @@ public sealed class AssignmentTests(MemberFixture member) : IClassFixture<Member
         Assert.Equal((5, 1), (Measure("owned") + Measure("unowned") - 1, Measure("problems")));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public async Task A_broken_instance_gives_its_keys_to_the_others()
     {
         await using var healthy = Start(6);

@@ -35,7 +35,7 @@ public sealed class PlannerTests(ITestOutputHelper output)
     }
 
     /// <param name="surge">The number of new instances that start before as many old ones stop, or its negative for the opposite order.</param>
-    [Theory]
+    [Theory, Trait("Tier", "Slow")]
     [InlineData(64, 3, 1), InlineData(64, 10, 1), InlineData(64, 10, -1), InlineData(64, 50, 1), InlineData(64, 50, -1)]
     [InlineData(2_000, 50, 1), InlineData(2_000, 50, -1), InlineData(2_000, 48, 12), InlineData(2_000, 48, -12), InlineData(2_000, 20, 20)]
     public void A_rolling_deployment_moves_no_key_again_and_again(int keys, int instances, int surge)

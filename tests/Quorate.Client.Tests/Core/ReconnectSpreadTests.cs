@@ -7,7 +7,7 @@ namespace Quorate.Client.Tests.Core;
 public class ReconnectSpreadTests(ITestOutputHelper output)
 {
     /// <summary>With independent random choices, a tenth of the failures would exceed 60%.</summary>
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void Of_200_clients_of_three_members_a_survivor_rarely_gets_more_than_60_percent()
     {
         double[] shares = [.. Enumerable.Range(0, 100).SelectMany(static seed => FailEach(Connect(200, MembersOf(3), seed), MembersOf(3)))];
@@ -16,7 +16,7 @@ public class ReconnectSpreadTests(ITestOutputHelper output)
         Assert.InRange(shares.Count(static share => share > 0.6), 0, shares.Length * 0.07);
     }
 
-    [Theory, InlineData(3), InlineData(5), InlineData(7)]
+    [Theory, InlineData(3), InlineData(5), InlineData(7), Trait("Tier", "Slow")]
     public void Every_survivor_gets_its_share_in_consecutive_failures_and_after_an_election(int count)
     {
         string[] members = MembersOf(count);

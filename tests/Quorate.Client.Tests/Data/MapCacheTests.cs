@@ -21,7 +21,7 @@ public sealed class MapCacheTests : IAsyncLifetime
         await _cluster.DisposeAsync();
     }
 
-    [Theory, InlineData("default"), InlineData("keyed")]
+    [Theory, InlineData("default"), InlineData("keyed"), Trait("Tier", "Slow")]
     public async Task A_read_reflects_every_kind_of_write_of_its_own_client(string name)
     {
         var group = _client.GetGroup(name);

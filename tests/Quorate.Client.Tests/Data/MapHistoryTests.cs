@@ -127,7 +127,7 @@ public sealed class MapHistoryTests : IAsyncLifetime
         Assert.Distinct(undone.Select(static change => change!.Version));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public async Task New_limits_apply_to_recorded_changes_and_a_purge_keeps_the_entries()
     {
         var map = await EnabledAsync<int, int>(changes: 1_000);

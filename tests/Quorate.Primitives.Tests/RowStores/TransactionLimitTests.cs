@@ -166,7 +166,7 @@ public sealed class TransactionLimitTests
         Assert.Equal((AnswerCode.No, AnswerCode.No), (Get(partition, "k0"), Get(partition, "k999")));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void Unfinished_decisions_are_found_among_more_rows_than_the_budget()
     {
         var root = NewRoot(s_small);

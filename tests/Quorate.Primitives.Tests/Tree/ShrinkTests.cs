@@ -59,7 +59,7 @@ public sealed class ShrinkTests
         }
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void A_tree_shrinks_after_a_restore_that_left_out_whole_chunks_but_not_during_a_snapshot()
     {
         var t = new TreeDriver();

@@ -9,7 +9,7 @@ namespace Quorate.Simulation.Tests.Groups;
 /// <summary>Tests clusters whose learners hold partitions. Simulated segments have space for five full windows.</summary>
 public class LargeClusterTests
 {
-    [Theory, InlineData("raft"), FullData("zab"), FullData("multi-paxos")]
+    [Theory, InlineData("raft"), FullData("zab"), FullData("multi-paxos"), Trait("Tier", "Slow")]
     public void Large_requests_of_all_members_pass_through_small_windows(string protocol)
     {
         var cluster = Grow(3, 11, protocol);
@@ -42,7 +42,7 @@ public class LargeClusterTests
         Assert.All(cluster.Members.SkipLast(1), m => Assert.NotNull(last.Store!.Identity.Seen.Of(m.Member.Options.Self)));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void A_client_is_referred_to_the_learners_that_hold_its_partition()
     {
         var cluster = Grow(1, 7);

@@ -27,7 +27,7 @@ public class PartitionServingTests
     }
 
     /// <summary>The followers continue to serve, so that the next client connects at once.</summary>
-    [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab")]
+    [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab"), Trait("Tier", "Slow")]
     public void A_partition_without_sessions_halves_its_heartbeat_rate(string protocol)
     {
         var cluster = new GroupCluster(3);
@@ -78,7 +78,7 @@ public class PartitionServingTests
     /// <summary>
     /// If one connection served all partitions, its responses would make the client rely on a lock that it lost in one of them.
     /// </summary>
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void A_member_that_stops_serving_a_partition_disconnects_only_the_clients_of_that_partition()
     {
         var cluster = new GroupCluster(3);

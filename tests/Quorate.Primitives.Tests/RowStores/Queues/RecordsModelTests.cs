@@ -6,7 +6,7 @@ namespace Quorate.Primitives.Tests.RowStores.Queues;
 /// <summary>Compares random appends to a log and a topic, and trimming, with a list, while sessions end and leaders change.</summary>
 public sealed class RecordsModelTests
 {
-    [Theory]
+    [Theory, Trait("Tier", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public void Positions_have_no_gaps_and_records_stay_until_they_are_trimmed(bool isLeaderless)
