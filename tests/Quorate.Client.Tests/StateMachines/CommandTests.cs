@@ -123,7 +123,7 @@ public class CommandTests : MachineTest
         Hanging.Released.Set();
     }
 
-    /// <summary>Stores the last snapshot first, as a host does. Otherwise, the commands could complete during that step by chance.</summary>
+    /// <summary>Stores the last snapshot first, as a host does, so that the commands cannot complete during that step.</summary>
     [Fact]
     public async Task Closing_a_copy_completes_the_commands_that_it_has_accepted()
     {
