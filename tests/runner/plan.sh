@@ -1,13 +1,15 @@
 # shellcheck shell=bash
 # The part of ./test that selects the projects and divides their tests into jobs.
 #
-# Each job has one of two lanes:
-#   timed   It uses processes, sockets or real clocks, and mostly waits. These jobs run one after another.
+# Each job has one of three lanes:
+#   timed   It uses processes, sockets or real clocks, and mostly waits. These jobs run one after another, and determine a run's time.
+#   early   It is like a timed job, but hardly uses the command. These jobs run first, while the native command is compiled.
 #   cpu     It only computes. Two of these jobs run beside the timed one, and get the processor time that it leaves idle.
 # Within a job, a few test classes run at once. Tests with the trait Category=Exclusive form a timed job that runs one test at a time.
 # Tests with the trait Category=Simulated form a cpu job. The quick tier runs neither kind.
 
-# The projects in the cpu lane. All others are timed.
+# The projects in the early and cpu lanes. All others are timed.
+early_projects=" AspNetCore Client DistributedLock FiveBugs Quorate Report Storage Transport WebService "
 cpu_projects=" Analyzers Growth Kernel Lessons Packages Primitives Protocols Runtime Simulation Style Typed ZooKeeper "
 # These start first, so that no long job starts when the other lane is about to finish.
 longest_first=(Simulation Packages)
@@ -106,6 +108,7 @@ plan_project() {
     name=$(name_of "$project")
     dll=$project/bin/Release/net11.0/${project##*/}.dll
     [ "$name" != Net8 ] || dll=${dll/net11.0/net8.0}
+    [[ $early_projects != *" $name "* ]] || lane=early
     [[ $cpu_projects != *" $name "* ]] || lane=cpu
     [[ $tier != all || $native_threads != *" $name="* ]] || needs=native
     [[ $tier == quick || $release_projects != *" $name "* ]] || needs=releases
@@ -124,7 +127,7 @@ plan_project() {
             rest+='Category!=Simulated&'
         fi
         if uses_trait "$project" Category Exclusive; then
-            [ "$tier" = quick ] || echo "timed $name.Exclusive $needs $dll ${rest}Category=Exclusive"
+            [ "$tier" = quick ] || echo "${lane/cpu/timed} $name.Exclusive $needs $dll ${rest}Category=Exclusive"
             rest+='Category!=Exclusive&'
         fi
         echo "$lane $name $needs $dll ${rest%&}"

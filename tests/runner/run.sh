@@ -10,7 +10,7 @@ check_Workflow() {
 }
 
 # The seconds after which a job counts as hung. A cpu job may first have to wait until the whole timed lane has finished.
-declare -A time_limits=([timed]=2400 [cpu]=6000)
+declare -A time_limits=([early]=2400 [timed]=2400 [cpu]=6000)
 
 # execute LANE JOB DLL FILTER: runs a job within the time limit, and prints its log. A .trx file gets the time of each test.
 execute() {
@@ -90,7 +90,7 @@ use_idle_time() {
 
 fill_queues() {
     local lane job rest
-    for lane in timed cpu; do : >"$results/$lane.queue"; done
+    for lane in early timed cpu; do : >"$results/$lane.queue"; done
     while read -r lane job rest; do
         if has_passed "$job"; then say "$job has already passed"; else echo "$job $rest" >>"$results/$lane.queue"; fi
     done <"$results/plan"
@@ -106,19 +106,20 @@ stop_children() {
     done 2>/dev/null
 }
 
-# The native compiler leaves a core idle at times, so the other builds and then the cpu jobs run beside it.
+# The timed lane waits for the native compiler, so its priority is between those of the early and the cpu jobs.
 run_jobs() {
     local compiler
     export NATIVE_COMMAND=
     rm -f "$native_command"
-    build_if_needed native &
+    (renice -n 19 -p $BASHPID >/dev/null; build_if_needed native) &
     compiler=$!
     build_if_needed mutants releases wine
-    (use_idle_time; work cpu) &
-    (use_idle_time; work cpu) &
-    wait $compiler
-    [ ! -x "$native_command" ] || NATIVE_COMMAND=$native_command
     say testing
+    (use_idle_time; work cpu) &
+    (use_idle_time; work cpu) &
+    work early &
+    wait $! $compiler
+    [ ! -x "$native_command" ] || NATIVE_COMMAND=$native_command
     work timed &
     wait
 }
