@@ -69,6 +69,14 @@ public class DividedWorkFaultTests
         await SearchAsync(All, static cluster => WriteTokensAsync(cluster, isFenced: true));
     }
 
+    /// <summary>In one run of ten, the new planner first waits for returning instances, and no client makes a call.</summary>
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_write_without_its_fence_is_found_in_every_search()
+    {
+        for (int search = 0; search < 50; search++)
+            await FailAsync(LostLock, static cluster => WriteTokensAsync(cluster, isFenced: false));
+    }
+
     [Fact]
     public async Task Work_that_relies_on_the_order_needs_an_ordering_key()
     {

@@ -12,6 +12,7 @@ internal sealed class ClientGrants(TestClock clock)
 
     private readonly ConcurrentDictionary<PartitionClient, bool> _partitions = [];
     private readonly ConcurrentQueue<RegisteredRow> _registrations = [];
+    private readonly ConcurrentQueue<(string Assignment, RegisteredRow Row)> _instances = [];
 
     public IEnumerable<GrantWaiter> Held => _waiters.Where(static w => !w.Value && w.Key.IsHeld).Select(static w => w.Key);
 
@@ -33,6 +34,12 @@ internal sealed class ClientGrants(TestClock clock)
     public void Use(PartitionClient partition) => _partitions[partition] = true;
 
     public void Add(RegisteredRow row) => _registrations.Enqueue(row);
+
+    public void AddInstance(string assignment, RegisteredRow row) => _instances.Enqueue((assignment, row));
+
+    public bool HasInstanceOf(string assignment) => _instances.Any(one => one.Assignment == assignment && one.Row.Session is not null);
+
+    public bool Holds(GrantWaiter lost) => Held.Any(held => held.NameText == lost.NameText);
 
     /// <summary>Ignores a work item whose attempt has failed, although the client still holds it.</summary>
     public void Forget(ItemWaiter waiter) => _waiters.TryRemove(waiter, out _);

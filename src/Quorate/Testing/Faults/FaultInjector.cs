@@ -22,6 +22,8 @@ internal sealed class FaultInjector(FaultRun run, ClientGrants grants, bool hasF
 
     public static bool IsOfAssignment(string name) => name.Contains(AssignmentStore.Suffix, StringComparison.Ordinal);
 
+    public static string AssignmentOf(string name) => name.Split(AssignmentStore.Suffix)[0];
+
     public override ValueTask<bool> SendAsync(InterceptedCall call, CancellationToken cancellationToken)
     {
         if (IsUpkeep(call) || IsPolling(call))
@@ -97,7 +99,7 @@ internal sealed class FaultInjector(FaultRun run, ClientGrants grants, bool hasF
             run.Callbacks.Watch(waiter, ended.Task, stopping);
         var running = CallAsync();
         running.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(() => ended.SetResult(running));
-        if (_assignments.TryAdd(waiter.NameText.Split(AssignmentStore.Suffix)[0], true))
+        if (_assignments.TryAdd(AssignmentOf(waiter.NameText), true))
             VisitHolder(waiter, "callback", None);
         await running.ConfigureAwait(false);
 
@@ -115,6 +117,8 @@ internal sealed class FaultInjector(FaultRun run, ClientGrants grants, bool hasF
 
     public override void OnRegistered(RegisteredRow row, DataRows rows)
     {
+        if (IsOfAssignment(rows.Name))
+            grants.AddInstance(AssignmentOf(rows.Name), row);
         if (IsOfLibrary(rows.Name))
             return;
         grants.Add(row);

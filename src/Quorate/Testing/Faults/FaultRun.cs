@@ -74,6 +74,7 @@ internal sealed class FaultRun
         _overtaking = continued.Task;
         Array.ForEach(holders, static holder => holder.HoldBackRegistrations());
         await Activity.PauseForAsync(() => Task.WhenAll(holders.Select(static holder => holder.ExpireAsync()))).ConfigureAwait(false);
+        await Activity.WaitWhileAsync(() => lost.Any(grant => IsKeyMoving(grant, holders))).ConfigureAwait(false);
         await Activity.WaitUntilQuietAsync(() => _clients.Any(client => lost.Any(client.Succeeds))).ConfigureAwait(false);
         Array.ForEach(holders, static holder => holder.RestoreRegistrations());
         continued.SetResult();
@@ -106,4 +107,10 @@ internal sealed class FaultRun
             _ => OvertakeAsync([.. _clients.Where(c => c.Losses.HasFlag(fault))]),
         };
     }
+
+    /// <summary>Determines whether another instance has yet to start a lost key. The planner may first wait silently.</summary>
+    private bool IsKeyMoving(GrantWaiter lost, ClientGrants[] holders) =>
+        FaultInjector.IsOfAssignment(lost.NameText)
+        && _clients.Except(holders).Any(client => client.HasInstanceOf(FaultInjector.AssignmentOf(lost.NameText)))
+        && !_clients.Any(client => client.Holds(lost));
 }

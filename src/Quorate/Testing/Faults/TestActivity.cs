@@ -7,6 +7,7 @@ namespace Quorate.Testing;
 internal sealed class TestActivity
 {
     private static readonly TimeSpan s_maxPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_maxEventWait = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_quiet = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The time without calls that ends a pause while another holder works, perhaps outside Quorate.</summary>
@@ -57,14 +58,19 @@ internal sealed class TestActivity
     /// <summary>Completes when the other callers have done what they can.</summary>
     public Task WaitUntilQuietAsync(Func<bool>? hasOtherHolder = null) => PauseForAsync(() => PollUntilQuietAsync(hasOtherHolder));
 
-    private async Task PollUntilQuietAsync(Func<bool>? hasOtherHolder)
+    /// <summary>Completes when an expected event has happened, even if the callers are quiet before it.</summary>
+    public Task WaitWhileAsync(Func<bool> isPending) => PauseForAsync(() => PollWhileAsync(isPending, s_maxEventWait));
+
+    private static async Task PollWhileAsync(Func<bool> condition, TimeSpan limit)
     {
-        var paused = Stopwatch.StartNew();
-        OnProgress(isRead: true);
-        do
-        {
+        for (var paused = Stopwatch.StartNew(); paused.Elapsed < limit && condition(); )
             await Task.Delay(2).ConfigureAwait(false);
-        } while (paused.Elapsed < s_maxPause && !IsQuietFor(hasOtherHolder?.Invoke() == true ? s_quietHolder : s_quiet));
+    }
+
+    private Task PollUntilQuietAsync(Func<bool>? hasOtherHolder)
+    {
+        OnProgress(isRead: true);
+        return PollWhileAsync(() => !IsQuietFor(hasOtherHolder?.Invoke() == true ? s_quietHolder : s_quiet), s_maxPause);
     }
 
     private bool IsQuietFor(TimeSpan time) =>
