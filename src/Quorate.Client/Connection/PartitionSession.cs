@@ -197,6 +197,7 @@ internal sealed class PartitionSession
             _log.Log(LogEvent.ClientLost, Severity.Error, "the client begins a new session because " + ClientShortage.Describe(_failure!));
             Core.Reset(now, "the client was interrupted", now.Micros + ClientShortage.RetryMicros);
             _calls.RestartAll();
+            RuntimeWorkarounds.OnPoolFailure(_failure!); // the pool may have failed at any time during the shortage
         }
         _failure = null;
     }

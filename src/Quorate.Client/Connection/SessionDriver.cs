@@ -164,6 +164,8 @@ internal sealed class SessionDriver : ILoopClient
         _restartAt = now.Micros + ClientShortage.RetryMicros;
         if (ClientThreads.Losses.HasPending)
             return; // ending the old sessions would release grants whose holders have not been notified
+        if (!ClientShortage.CanAllocate())
+            return; // the restart and the callers that it wakes could run out of memory in a type's initializer (hosts.md §3)
         _sockets.Dispose();
         Network.Abort();
         foreach (var session in _sessions)

@@ -152,6 +152,7 @@ internal sealed class MemberSession(
     {
         if (Id == 0 || _isLost)
             return;
+        Headroom.Require();
         _isLost = true;
         string error = LastError.Length > 0 ? $" ({LastError})" : "";
         log.Log(LogEvent.ClientLost, Severity.Warning, $"the session is lost, along with its locks and other grants: {reason}{error}");
@@ -182,6 +183,7 @@ internal sealed class MemberSession(
     /// <summary>Aborts the connection, if it is still open, and schedules the next attempt.</summary>
     public void Disconnect(string reason, bool isPlanned = false)
     {
+        Headroom.Require();
         var connection = channel.Connection;
         channel.Connection = null;
         connection?.Abort();

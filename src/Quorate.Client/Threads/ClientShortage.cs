@@ -24,7 +24,7 @@ internal static class ClientShortage
     public static QuorateUnavailableException Interrupted(Exception failure) =>
         new($"The call was interrupted because {Describe(failure)}. The client reconnects by itself; try again.", failure);
 
-    /// <summary>Determines whether the heap has space for the few objects that the runtime needs to end a task or a thread.</summary>
+    /// <summary>Determines whether the heap has space for the few objects that end a task or a thread, or restart a session.</summary>
     public static bool CanAllocate()
     {
         try

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using Quorate.Client.Core;
 
 namespace Quorate.Client;
 
@@ -84,7 +85,7 @@ internal static class Preloading
     {
         if (type.ContainsGenericParameters || type.TypeInitializer is null)
             return;
-        GC.KeepAlive(new byte[4096]); // on a full heap, this fails instead of the initializer
+        Headroom.Require();
         RuntimeHelpers.RunClassConstructor(type.TypeHandle);
     }
 

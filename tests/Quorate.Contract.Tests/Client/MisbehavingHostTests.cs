@@ -20,6 +20,22 @@ public sealed class MisbehavingHostTests
     [InlineData(Misbehavior.NoMemory | Misbehavior.NoDescriptors | Misbehavior.BlockedPool | Misbehavior.BlockedLogger)]
     public Task A_loss_is_reported_under_other_combinations(Misbehavior misbehavior) => LoseAndRecoverAsync(misbehavior);
 
+    /// <summary>The allocation that fails first varies. Without headroom, it is in a type's initializer in one client of 50.</summary>
+    [Fact, Trait("Tier", "Full")]
+    public async Task Each_of_many_clients_reconnects_after_a_full_heap()
+    {
+        int aborted = 0;
+        for (int round = 0; round < 25; round++)
+            aborted += await TryLoseAndRecoverAsync([.. Enumerable.Repeat(Misbehavior.NoMemory, 6)], AssertReconnectsAsync) ? 0 : 1;
+        Assert.InRange(aborted, 0, 15);
+
+        static async Task AssertReconnectsAsync(TestApplication application, QuorateClient other, string name)
+        {
+            await application.MisbehaveAsync(Misbehavior.None);
+            await application.Process.WaitUntilAsync(() => application.Process.Error.Split("ClientConnected").Length > 2);
+        }
+    }
+
     [Fact]
     public async Task An_idle_client_keeps_its_lock_under_signals_and_throttling()
     {
@@ -160,12 +176,15 @@ public sealed class MisbehavingHostTests
     /// <summary>Repeats a run if the runtime aborts on the full heap (hosts.md §3), as .NET 8 does in up to one of 30.</summary>
     private static async Task LoseAndRecoverAsync(params Misbehavior[] misbehaviors)
     {
-        for (int run = 1; !await TryLoseAndRecoverAsync(misbehaviors); run++)
+        for (int run = 1; !await TryLoseAndRecoverAsync(misbehaviors, AssertRecoversAsync); run++)
             Assert.True(run < 4, "Four runs in a row were aborted on the full heap.");
     }
 
     /// <summary>Runs one application for each misbehavior, and interrupts their member for longer than their sessions last.</summary>
-    private static async Task<bool> TryLoseAndRecoverAsync(Misbehavior[] misbehaviors)
+    private static async Task<bool> TryLoseAndRecoverAsync(
+        Misbehavior[] misbehaviors,
+        Func<TestApplication, QuorateClient, string, Task> recover
+    )
     {
         await using var cluster = await StartAsync();
         var applications = misbehaviors.Select(one => Connect(cluster, keepsThreads: one.HasFlag(Misbehavior.NoMemory))).ToList();
@@ -182,7 +201,7 @@ public sealed class MisbehavingHostTests
             cluster[0].Resume();
 
             await using var other = cluster.Connect();
-            await ForEach((application, i) => AssertRecoversAsync(application, other, $"{i}"));
+            await ForEach((application, i) => recover(application, other, $"{i}"));
             return true;
         }
         catch (Exception) when (applications.Where((_, i) => misbehaviors[i].HasFlag(Misbehavior.NoMemory)).Any(WasAborted))

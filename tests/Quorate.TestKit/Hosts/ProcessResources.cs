@@ -12,6 +12,9 @@ internal sealed partial class ProcessResources
     private const int FileLimit = 256;
     private const int LeakLimit = 1024;
 
+    [ThreadStatic]
+    private static bool s_isReporting;
+
     private readonly object _changed = new();
     private readonly List<byte[]> _ballast = new(200_000);
     private readonly ResourceLimit _files;
@@ -29,7 +32,7 @@ internal sealed partial class ProcessResources
 
     public void Apply(Misbehavior next)
     {
-        var added = next & ~_current;
+        var (added, removed) = (next & ~_current, _current & ~next);
         lock (_changed)
         {
             _current = next;
@@ -38,6 +41,8 @@ internal sealed partial class ProcessResources
             _ = setrlimit(FileLimitResource, LimitFor(next & ~added));
             Monitor.PulseAll(_changed);
         }
+        if ((removed & Misbehavior.NoMemory) != 0)
+            AppDomain.CurrentDomain.FirstChanceException += (_, thrown) => ReportLastingShortage(thrown.Exception);
         if ((added & Misbehavior.SlowExceptions) != 0)
             SlowDownExceptions();
         if ((added & Misbehavior.BlockedPool) != 0)
@@ -74,6 +79,16 @@ internal sealed partial class ProcessResources
 
     private void SlowDownExceptions() =>
         AppDomain.CurrentDomain.FirstChanceException += (_, _) => Thread.Sleep(Has(Misbehavior.SlowExceptions) ? 50 : 0);
+
+    /// <summary>Prints where an allocation still fails after the heap was released. The product logs no stack trace for it.</summary>
+    private void ReportLastingShortage(Exception thrown)
+    {
+        if (s_isReporting || _current != Misbehavior.None || thrown.GetBaseException() is not OutOfMemoryException)
+            return;
+        s_isReporting = true; // it stays set if this report fails too
+        Console.Error.WriteLine($"After the heap was released: {thrown}\n{Environment.StackTrace}");
+        s_isReporting = false;
+    }
 
     private void BlockPool()
     {
