@@ -12,7 +12,7 @@ internal static class SearchClients
     {
         var failures = new System.Collections.Concurrent.ConcurrentBag<string>();
         var cases = changes.SelectMany(_ => Enum.GetValues<QuorateStrictLevel>(), (change, level) => (change, level)).ToList();
-        await Parallel.ForEachAsync(cases, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (one, _) =>
+        await Parallel.ForEachAsync(cases, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (one, _) =>
         {
             await using var logged = new LoggedClient(address, one.level);
             var judge = method
