@@ -42,7 +42,7 @@ public sealed class BenchRunTests
             });
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_failover_is_measured()
     {
         using var cluster = ProcessCluster.Start(3, new ClusterOptions { ElectionTimeoutMs = 500 });
@@ -53,7 +53,7 @@ public sealed class BenchRunTests
     [Fact]
     public void A_failover_of_temporary_members_is_measured() => AssertFailoverIsMeasured("--dev", "--conns", Amounts.Full ? "6" : "0");
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_listing_over_partitions_is_compared_with_one_partition()
     {
         string json = ManagedCommand.Run("bench", "scale", "--only", "list", "--entries", "500", "--rounds", "1", "--json").AssertSuccess();

@@ -10,7 +10,7 @@ namespace Quorate.Integrations.Tests;
 [Trait("Platform", "Linux")]
 public sealed class AspireTests
 {
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_reference_gives_a_project_the_settings_of_its_Orleans_providers()
     {
         using var folder = new TemporaryDirectory();

@@ -31,7 +31,7 @@ public class ConsoleBenchTests
         })();
         """;
 
-    [NeedsFact(Needs.Chromium)]
+    [NeedsFact(Needs.Chromium), Trait("Tier", "Full")]
     public async Task The_benchmark_sends_the_requests_of_every_view_at_the_same_intervals()
     {
         using var cluster = new TestCluster(1);

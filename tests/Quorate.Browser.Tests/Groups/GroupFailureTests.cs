@@ -12,7 +12,7 @@ public sealed class GroupFailureTests : IDisposable
 
     public void Dispose() => _cluster.Dispose();
 
-    [NeedsFact(Needs.Chromium)]
+    [NeedsFact(Needs.Chromium), Trait("Tier", "Full")]
     public async Task A_member_without_replicas_shows_leaders_lag_and_outages_of_every_protocol()
     {
         var groups = s_protocols.Select(static p => $"{p}=1:{p}:replicas=3:label=n=1:label=n=2:label=n=3").Append("hints=1:gossip");

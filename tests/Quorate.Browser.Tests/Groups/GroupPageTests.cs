@@ -3,7 +3,7 @@ namespace Quorate.Browser.Tests.Groups;
 /// <summary>Tests pages, the filter, moves and invalid requests.</summary>
 public sealed class GroupPageTests
 {
-    [NeedsFact(Needs.Chromium)]
+    [NeedsFact(Needs.Chromium), Trait("Tier", "Full")]
     public async Task The_largest_group_loads_by_pages_and_the_filter_shows_its_moves()
     {
         using var cluster = new TestCluster(3);

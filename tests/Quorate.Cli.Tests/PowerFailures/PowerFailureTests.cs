@@ -47,6 +47,7 @@ public sealed class PowerFailureTests(ITestOutputHelper output) : IDisposable
     private static string[] Long { get; } =
     [
         "export --zookeeper-dir --data",
+        "recover --data",
         "recover --group",
         "recover --use backup",
         "recover --use copies",

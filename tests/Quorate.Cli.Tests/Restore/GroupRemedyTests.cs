@@ -66,7 +66,7 @@ public sealed class GroupRemedyTests : RunningInstances
         await AssertDataAsync(voter, 1, token, "cache");
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_memory_group_serves_after_a_recovery_with_fewer_members_than_its_replicas()
     {
         var voter = await StartReadyAsync(0);

@@ -7,7 +7,7 @@ namespace Quorate.Cli.Tests.Restore;
 [Trait("Tier", "Slow")]
 public sealed class RepeatedRestoreTests
 {
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_second_restore_continues_above_the_first()
     {
         await using var cluster = SampleData.CreateCluster();

@@ -12,7 +12,7 @@ public sealed class RunningRecoveryTests : RunningInstances
 {
     private const long Floor = 1L << 55;
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task Two_survivors_keep_the_partitions_that_only_one_of_them_has()
     {
         string audit = _cluster.PathOf("audit");
@@ -112,7 +112,7 @@ public sealed class RunningRecoveryTests : RunningInstances
         Assert.Contains("pass --yes", Recover("--use", "copies", "--gone", "1", "--accept-later-backup").Error);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task An_old_disk_does_not_serve_while_its_successor_is_stopped_until_an_operator_chooses_it()
     {
         string backups = _cluster.PathOf("backups");

@@ -16,7 +16,7 @@ public class ReconnectSpreadTests(ITestOutputHelper output)
         Assert.InRange(shares.Count(static share => share > 0.6), 0, shares.Length * 0.07);
     }
 
-    [Theory, InlineData(3), InlineData(5), InlineData(7), Trait("Tier", "Slow")]
+    [Theory, InlineData(3), InlineData(5), FullData(7), Trait("Tier", "Slow")]
     public void Every_survivor_gets_its_share_in_consecutive_failures_and_after_an_election(int count)
     {
         string[] members = MembersOf(count);

@@ -20,7 +20,7 @@ public sealed class SoakTests(ITestOutputHelper output)
         ("quorate.connections", 1),
     ];
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task Rows_bytes_threads_and_descriptors_level_off()
     {
         using var cluster = new HostedCluster(1, "Quorate:MemoryBudget=4MiB");

@@ -40,7 +40,7 @@ public sealed class SmallHeapTests
         await cluster.ReadyAsync(2);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_member_restarts_after_its_partitions_were_filled_and_emptied_in_turn()
     {
         await using var cluster = new SmallCluster(1);

@@ -34,7 +34,7 @@ public sealed class WideGroupTests
             );
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_recovered_member_serves_more_than_256_replicas_and_gets_no_others()
     {
         using var cluster = Procedures.StartCluster(2, "maxSessionTimeout=4s");

@@ -31,7 +31,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         static f => f.Size * f.Instances
     );
 
-    [Theory, InlineData("jobs"), InlineData("scoped jobs")]
+    [Theory, InlineData("jobs"), FullData("scoped jobs")]
     public Task The_work_for_jobs_grows_linearly(string application) =>
         AssertLinearAsync(Application.All[application], instances: 4, [.. s_scenarios, s_idle]);
 

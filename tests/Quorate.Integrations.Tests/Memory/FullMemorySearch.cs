@@ -20,10 +20,12 @@ public sealed class FullMemorySearch : IAsyncLifetime
     private static string[] Kinds =>
         ["map", "queue", "work queue", "log", "jobs", "grain state", "growing machine", "growing machines", "unstorable machine"];
 
-    public static IEnumerable<object[]> FirstSeeds => Kinds.Select(static (kind, seed) => new object[] { kind, seed });
-
-    public static IEnumerable<object[]> FurtherSeeds =>
-        Enumerable.Range(Kinds.Length, 4 * Kinds.Length).Select(static seed => new object[] { Kinds[seed % Kinds.Length], seed });
+    /// <summary>Gets five seeds for each kind in <c>./test --full</c>, and otherwise one for every second kind.</summary>
+    public static IEnumerable<object[]> Seeds =>
+        Enumerable
+            .Range(0, 5 * Kinds.Length)
+            .Where(static seed => Amounts.Full || (seed < Kinds.Length && seed % 2 == 0))
+            .Select(static seed => new object[] { Kinds[seed % Kinds.Length], seed });
 
     public async Task InitializeAsync()
     {
@@ -37,7 +39,7 @@ public sealed class FullMemorySearch : IAsyncLifetime
         await _cluster.DisposeAsync();
     }
 
-    [Theory, MemberData(nameof(FirstSeeds))]
+    [Theory, MemberData(nameof(Seeds))]
     public async Task Consumers_and_a_small_machine_run_when_one_kind_of_data_has_filled_the_budget(string filler, int seed)
     {
         using var kinds = new DataKinds(_client);
@@ -60,10 +62,6 @@ public sealed class FullMemorySearch : IAsyncLifetime
         await RunJobsAsync(small);
         await RunMachineAsync(small);
     }
-
-    [Theory, MemberData(nameof(FurtherSeeds)), Trait("Tier", "Full")]
-    public Task Further_seeds(string filler, int seed) =>
-        Consumers_and_a_small_machine_run_when_one_kind_of_data_has_filled_the_budget(filler, seed);
 
     /// <summary>Ends with a usage between 80% and 100%.</summary>
     private async Task CheckFullBudgetAsync(string filler, int size, QuorateStateMachine<Shelf> small, Func<Task> runWorker)

@@ -50,7 +50,7 @@ public sealed class GatewayTests : IDisposable
         await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => _http.GetStringAsync(gateway + "/summary")));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task An_outage_and_a_restore_fail_no_request()
     {
         await using var cluster = await ProcessCluster.StartAsync(

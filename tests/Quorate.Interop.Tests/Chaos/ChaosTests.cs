@@ -135,7 +135,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         await Wait.UntilAsync(() => DevicesIn(directory) == 0);
     }
 
-    [NeedsFact(Needs.LoopDevices)]
+    [NeedsFact(Needs.LoopDevices), Trait("Tier", "Full")]
     public async Task An_interrupted_run_behind_a_symbolic_link_checks_and_exports_a_complete_history()
     {
         string directory = Scratch.NewDirectory();

@@ -69,7 +69,7 @@ public sealed class BackupTests
         Assert.True(after > before, $"{after} after {before}");
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void The_tokens_that_follow_the_largest_estimate_can_be_named_in_the_next_restore()
     {
         using var all = ProcessCluster.Start(1, s_setting with { Settings = ["groups=raft=1"] });

@@ -52,7 +52,7 @@ public sealed class PartitionRecoveryTests
     }
 
     /// <summary>Two of four replicas are no quorum, so two copies are left, and both members are stopped when the operator tries.</summary>
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_partition_with_two_copies_left_is_recovered_at_only_one_of_them()
     {
         using var all = ProcessCluster.Start(5, s_setting);

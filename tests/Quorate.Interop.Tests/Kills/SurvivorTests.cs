@@ -15,7 +15,7 @@ public sealed class SurvivorTests(ITestOutputHelper output)
     // The longest session timeout is 20 ticks, so the recovered cluster admits clients soon.
     private static readonly ClusterOptions s_setting = ShortSessions.Options;
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void An_older_copy_is_discarded_and_one_survivor_is_enough_for_a_new_cluster()
     {
         using var all = ProcessCluster.Start(3, s_setting);

@@ -54,7 +54,7 @@ public sealed class ZooKeeperExportTests
             unloadable.Any(path => (path + "/").StartsWith(line.Split(' ')[0] + "/") && line.StartsWith("/zookeeper/quota"));
     }
 
-    [NeedsTheory(Needs.ZooKeeper)]
+    [NeedsTheory(Needs.ZooKeeper), Trait("Tier", "Full")]
     [MemberData(nameof(Protocols))]
     public void An_ensemble_keeps_all_acknowledged_writes_if_the_most_advanced_server_starts_last(string protocol)
     {

@@ -7,7 +7,7 @@ namespace Quorate.Simulation.Tests.Groups;
 [Trait("Tier", "Slow")]
 public class ScaleTests
 {
-    [Theory, InlineData(8, 12), FullData(12, 24), FullData(50, 1_000)]
+    [Theory, InlineData(8, 12), InlineData(12, 24), InlineData(50, 1_000), Trait("Tier", "Full")]
     public void A_cluster_grows_rebalances_and_shrinks_under_faults(int members, int partitions)
     {
         var outcome = SeededRun.AssertPasses(

@@ -7,9 +7,8 @@ public sealed class ScenarioTests(ITestOutputHelper output)
 {
     private const int Steps = 10;
 
-    [Theory, NewestRelease]
-    public Task An_upgrade_from_the_newest_release_survives_drawn_actions(string release) =>
-        RunAsync(release, null, Amounts.Full ? ..30 : 1..2);
+    [Theory, NewestRelease, Trait("Tier", "Full")]
+    public Task An_upgrade_from_the_newest_release_survives_drawn_actions(string release) => RunAsync(release, null, ..30);
 
     [Theory, NamedRelease("0.3.0"), Trait("Tier", "Full")]
     public Task An_upgrade_from_an_older_release_survives_drawn_actions(string release) => RunAsync(release, null, ..10);
