@@ -11,6 +11,8 @@
 # The projects in the early and cpu lanes. All others are timed.
 early_projects=" AspNetCore Client DistributedLock FiveBugs Quorate Report Storage Transport WebService "
 cpu_projects=" Analyzers Growth Kernel Lessons Packages Primitives Protocols Runtime Simulation Style Typed ZooKeeper "
+# The quick tier runs these projects only if its words name them. Each would add much to its build or its run.
+named_projects=" AspNetCore Cli DistributedLock Growth Release "
 # These start first, so that no long job starts when the other lane is about to finish.
 longest_first=(Simulation Packages)
 # The projects that start so many processes that the native command pays off, and how many classes then run at once.
@@ -46,7 +48,10 @@ matches_words() {
 # Net8 gets its trait from a file of Contract.
 is_slow() { [[ $1 == *.Net8.Tests ]] || grep -qs 'AssemblyTrait("Tier", "Slow")' "$1"/*.cs; }
 
-is_in_tier() { [ "$tier" != quick ] || ! is_slow "$1"; }
+is_in_tier() {
+    [ "$tier" = quick ] || return 0
+    ! is_slow "$1" && { [ ${#words[@]} -gt 0 ] || [[ $named_projects != *" $(name_of "$1") "* ]]; }
+}
 
 list_projects() {
     { printf 'tests/Quorate.%s.Tests\n' "${longest_first[@]}"; printf '%s\n' tests/*.Tests samples/*.Tests; } | awk '!seen[$0]++'

@@ -106,7 +106,7 @@ build_mutants() {
         ! uses_trait "$project" Category Mutants || with_mutants+=("$project")
     done
     # The ordinary build has checked these sources and packages.
-    build_only mutants "${with_mutants[@]}" -- -f net11.0 -p:Mutants=true -p:RunAnalyzers=false -p:Features=run-nullable-analysis=never \
+    build_only mutants "${with_mutants[@]}" -- -f net11.0 -p:Mutants=true -p:RunAnalyzers=false \
         -p:NuGetAudit=false -p:GenerateDocumentationFile=false -p:EmbedAllSources=false -p:ProduceReferenceAssembly=false
 }
 

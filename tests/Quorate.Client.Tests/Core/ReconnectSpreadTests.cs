@@ -29,7 +29,7 @@ public class ReconnectSpreadTests(ITestOutputHelper output)
     }
 
     /// <summary>The clients of one address have consecutive sessions, whose choices leave nothing to chance.</summary>
-    [Theory, InlineData(3), InlineData(5), InlineData(7)]
+    [Theory, InlineData(3), InlineData(5), InlineData(7), Trait("Tier", "Slow")]
     public void Clients_that_have_learned_the_other_members_divide_evenly(int count)
     {
         string[] members = MembersOf(count);

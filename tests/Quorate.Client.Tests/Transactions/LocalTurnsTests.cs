@@ -112,7 +112,7 @@ public class LocalTurnsTests(MemberFixture member) : IClassFixture<MemberFixture
         Assert.True(waiting.Task.IsCompleted);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public async Task Contending_transactions_of_one_client_rarely_run_twice()
     {
         await using var client = ConnectWithFakeTime();

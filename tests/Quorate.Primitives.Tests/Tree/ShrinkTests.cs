@@ -8,7 +8,7 @@ public sealed class ShrinkTests
 {
     private const int Ephemeral = 1;
 
-    [Theory, InlineData(1UL), FullData(2UL)]
+    [Theory, InlineData(1UL), FullData(2UL), Trait("Tier", "Slow")]
     public void A_tree_that_shrinks_between_requests_behaves_as_one_that_does_not(ulong seed)
     {
         var (plain, shrunk, chance) = (new TreeDriver(), new TreeDriver(), new Prng(seed));

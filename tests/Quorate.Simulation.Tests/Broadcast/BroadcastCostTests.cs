@@ -9,7 +9,7 @@ public class BroadcastCostTests(ITestOutputHelper output)
     private const long Second = 1_000_000;
 
     /// <summary>Payloads have 100 bytes. Each message is counted with 66 more bytes for IP, TCP, TLS and framing.</summary>
-    [Theory]
+    [Theory, Trait("Tier", "Slow")]
     [InlineData(3, 0, 2, 450)]
     [InlineData(9, 0, 8, 1_800)]
     [InlineData(50, 0, 68, 13_000)]

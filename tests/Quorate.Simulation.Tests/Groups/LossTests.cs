@@ -9,7 +9,7 @@ public class LossTests
     /// <summary>
     /// 1. Two members hold a partition. 2. One is lost permanently, and the other restarts. 3. An operator removes the lost one.
     /// </summary>
-    [Theory, InlineData("raft"), InlineData("primary-backup")]
+    [Theory, InlineData("raft"), InlineData("primary-backup"), Trait("Tier", "Slow")]
     public void An_in_memory_partition_restarts_when_the_last_member_that_may_have_its_data_is_removed(string protocol)
     {
         var cluster = new GroupCluster(3);

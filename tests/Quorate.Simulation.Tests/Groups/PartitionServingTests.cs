@@ -114,7 +114,7 @@ public class PartitionServingTests
         Assert.True(cluster.Schedule.NowMicros - from >= SimMember.LongestTimeoutMillis * Instant.MicrosPerMilli);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void Every_deletion_of_a_name_waits_for_its_own_clients()
     {
         var cluster = new GroupCluster(1);

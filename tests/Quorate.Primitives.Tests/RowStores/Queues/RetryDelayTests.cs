@@ -10,7 +10,7 @@ public sealed class RetryDelayTests
     private readonly Partition _partition = new();
     private long _session = 1;
 
-    [Fact]
+    [Fact, Trait("Tier", "Slow")]
     public void The_delay_doubles_with_each_failure_up_to_a_day()
     {
         Send(QueueOperation.Add, w =>
