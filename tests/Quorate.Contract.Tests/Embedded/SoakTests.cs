@@ -33,7 +33,7 @@ public sealed class SoakTests(ITestOutputHelper output)
                 await client.RunAsync($"soak {GroupsPerRound} {cluster.ConnectionString()}");
         }
         await SoakAsync();
-        var (warmMember, warmClient) = (await MeasureAsync(member), await MeasureAsync(client));
+        var (warmMember, warmClient) = (await member.MeasureAsync(), await client.MeasureAsync());
 
         await SoakAsync();
 
@@ -51,19 +51,10 @@ public sealed class SoakTests(ITestOutputHelper output)
         async Task<bool> IsLevelAsync()
         {
             await Task.Delay(500); // each measurement collects the whole heap
-            now = await MeasureAsync(application);
+            now = await application.MeasureAsync();
             return limits.All(limit => now[limit.Name] <= warm[limit.Name] + limit.Growth);
         }
         await Wait.UntilAsync(IsLevelAsync, "the usage has leveled off", details: Describe);
         output.WriteLine(Describe());
-    }
-
-    private static async Task<Dictionary<string, long>> MeasureAsync(TestApplication application)
-    {
-        await application.RunAsync("measure");
-        string line = application.Process.Output.Split('\n').Last(static line => line.Contains("heap="));
-        return line.Split(' ')
-            .Select(static pair => pair.Split('='))
-            .ToDictionary(static pair => pair[0], static pair => long.Parse(pair[1]));
     }
 }

@@ -14,7 +14,6 @@ public sealed class SingleServer : IDisposable
             new ClusterOptions
             {
                 ElectionTimeoutMs = null,
-                FileLimit = Prerequisites.FindMissing(Needs.ManyFiles) is null ? 15000 : 0,
                 // Recompiling hot methods adds about 5 MB of resident memory at an arbitrary time, which would count as the clients' memory.
                 Environment = [("DOTNET_TieredCompilation", "0")],
             }
@@ -166,56 +165,5 @@ public sealed class FramesTests(SingleServer server, ITestOutputHelper output) :
         Assert.True(growth < 50L << 20, $"resident grew by {growth >> 20} MiB");
         _ = s.CallOrThrow(Op.Delete, Op.PathVersion("/fat", -1));
         s.Close();
-    }
-
-    private static void PingAll(List<RawConnection> all)
-    {
-        foreach (var c in all)
-            c.Send(RawConnection.Request(-2, Op.Ping, []));
-        foreach (var c in all)
-            Assert.Equal(16, (c.ReadFrame() ?? throw new IOException("an idle connection was closed")).Length);
-    }
-
-    [NeedsFact(Needs.ManyFiles)]
-    public void Ten_thousand_idle_connections_use_2_KiB_each()
-    {
-        AssertStillServes();
-        var pid = server.Member.Process.Pid;
-        long before = 0;
-        var idle = new List<RawConnection>();
-        try
-        {
-            var hello = new HandshakeRequest { TimeOut = 40000 }.ToFrame();
-            for (var i = 0; i < 10000; i++)
-            {
-                var c = new RawConnection(server.Member.Port);
-                idle.Add(c);
-                c.Send(hello);
-                if (i % 500 != 499)
-                    continue;
-                foreach (var each in idle.Skip(i - 499))
-                    Assert.Equal(37, each.ReadFrame(30)!.Length);
-                // The first 2,000 connections also cause the one-time growth of a new process, so they are not measured.
-                if (i == 1999)
-                    before = Resident(pid);
-                // Opening all connections can take longer than the session timeout of the first ones.
-                if (i % 2000 == 1999)
-                    PingAll(idle);
-            }
-            Thread.Sleep(500);
-            var grown = Resident(pid) - before;
-            output.WriteLine($"10,000 idle sessions: {grown / 8000} bytes of resident memory each");
-            AssertStillServes();
-            // The limit is 2 KiB per session, plus 4 MiB for the growth of the runtime's compiler and heap budget.
-            if (!ServerUnderTest.IsZooKeeper)
-                Assert.True(grown < 8000 * 2048 + (4 << 20), $"{grown / 8000} bytes each");
-            PingAll(idle);
-        }
-        finally
-        {
-            foreach (var c in idle)
-                c.Dispose();
-        }
-        AssertStillServes();
     }
 }

@@ -35,7 +35,7 @@ internal sealed class ZooKeeperServer(string directory, int id, ClusterOptions o
             "org.apache.zookeeper.server.quorum.QuorumPeerMain",
             WriteConfiguration(),
         ];
-        return ChildProcess.Start(command, new ChildOptions { FileLimit = options.FileLimit });
+        return ChildProcess.Start(command);
     }
 
     private string WriteConfiguration()

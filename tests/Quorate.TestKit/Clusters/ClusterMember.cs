@@ -96,7 +96,7 @@ public sealed class ClusterMember : ServerProcess
             environment.Add(("DOTNET_GCHeapHardLimit", $"{Options.HeapLimit:x}")); // Native AOT ignores a value with 0x.
         if (Options.OwnClocks)
             environment.AddRange(OwnClockVariables());
-        return ChildProcess.Start(Command(), new ChildOptions { Environment = environment, FileLimit = Options.FileLimit });
+        return ChildProcess.Start(Command(), new ChildOptions { Environment = environment });
     }
 
     private List<string> MembershipArguments()

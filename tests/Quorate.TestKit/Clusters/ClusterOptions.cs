@@ -49,9 +49,6 @@ public sealed record ClusterOptions
     /// <summary>Gets a value that indicates whether each member has its own wall clock. Requires <see cref="Needs.FakeTime"/>.</summary>
     public bool OwnClocks { get; init; }
 
-    /// <summary>Gets the limit on each member's open files, or 0 to inherit it.</summary>
-    public int FileLimit { get; init; }
-
     /// <summary>Gets the limit on each member's managed heap in bytes, or 0 for none.</summary>
     public long HeapLimit { get; init; }
 

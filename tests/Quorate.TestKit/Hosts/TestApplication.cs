@@ -45,6 +45,16 @@ public sealed class TestApplication : IDisposable
         Assert.True(Count($"command {_commands} succeeded") == 1, Process.Tail());
     }
 
+    /// <summary>Returns the heap's size after a full collection, the numbers of threads and descriptors, and a member's gauges.</summary>
+    public async Task<Dictionary<string, long>> MeasureAsync()
+    {
+        await RunAsync("measure");
+        string line = Process.Output.Split('\n').Last(static line => line.Contains("heap="));
+        return line.Split(' ')
+            .Select(static pair => pair.Split('='))
+            .ToDictionary(static pair => pair[0], static pair => long.Parse(pair[1]));
+    }
+
     /// <summary>Returns how often the program has printed an event.</summary>
     public int Count(string line) => Process.Output.Split('\n').Count(printed => printed == line);
 

@@ -12,9 +12,6 @@ public sealed record ChildOptions
     /// <summary>Gets a value that indicates whether the test writes to standard input. Otherwise, the input is empty.</summary>
     public bool KeepInputOpen { get; init; }
 
-    /// <summary>Gets the limit on open files, or 0 to inherit it.</summary>
-    public int FileLimit { get; init; }
-
     /// <summary>Gets the time after which the process is terminated, even if the test process was killed in the meantime.</summary>
     public int LifetimeSeconds { get; init; } = 1800;
 }

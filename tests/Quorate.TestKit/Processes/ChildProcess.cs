@@ -151,9 +151,8 @@ public sealed partial class ChildProcess : IDisposable
 
     private ProcessStartInfo CreateStartInfo(IReadOnlyList<string> command, ChildOptions options)
     {
-        string limit = options.FileLimit > 0 ? $"ulimit -n {options.FileLimit}; " : "";
         string input = options.KeepInputOpen ? "" : "</dev/null";
-        string script = $"""{limit}echo $$ >"$0/pid"; exec "$@" {input} >>"$0/out" 2>>"$0/err" """;
+        string script = $"""echo $$ >"$0/pid"; exec "$@" {input} >>"$0/out" 2>>"$0/err" """;
         string[] watchdog = File.Exists(TimeoutProgram) ? [TimeoutProgram, "-k", "5", $"{options.LifetimeSeconds}"] : [];
         string[] line = [.. watchdog, "/bin/bash", "-c", script, _directory, .. command];
         var start = new ProcessStartInfo(line[0], line[1..])
