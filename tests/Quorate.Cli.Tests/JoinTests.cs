@@ -119,7 +119,7 @@ public sealed class JoinTests : IAsyncLifetime
         await _cluster.WaitUntilReadyAsync(waiting);
     }
 
-    [Theory, InlineData("restart"), InlineData("recover"), InlineData("restore")]
+    [Theory, FullData("restart"), InlineData("recover"), FullData("restore")]
     public async Task A_new_cluster_issues_every_token_above_its_floor(string afterward)
     {
         const long floor = 1L << 55;

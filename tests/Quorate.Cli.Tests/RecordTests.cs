@@ -91,7 +91,7 @@ public sealed class RecordTests : IAsyncLifetime
 
     [Theory]
     [InlineData("disk")]
-    [InlineData("memory")]
+    [FullData("memory")]
     public async Task A_recorded_member_is_replayed_byte_for_byte(string storage)
     {
         var member = Start(storage);

@@ -44,7 +44,7 @@ public sealed class AspireTests
         Assert.Contains("<title>Quorate</title>", await browser.GetStringAsync(link.Url));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_cluster_of_three_keeps_its_data_on_disk_and_tolerates_a_stopped_member()
     {
         using var data = new TemporaryDirectory();

@@ -18,7 +18,7 @@ public sealed class ScoreboardTests : IDisposable
         _data.Dispose();
     }
 
-    [NeedsFact(Needs.Chromium)]
+    [NeedsFact(Needs.Chromium), Trait("Tier", "Full")]
     public async Task The_page_keeps_working_when_its_instance_is_killed()
     {
         await StartAsync([1, 2, 3], "--rounds", "*/2 * * * * *");

@@ -225,7 +225,7 @@ public class RollbackWindowTests
     [Fact, Trait("Tier", "Slow")]
     public void The_window_never_ends_early_and_always_ends()
     {
-        for (ulong seed = 0; seed < Amounts.Seeds(12, 300); seed++)
+        for (ulong seed = 0; seed < Amounts.Seeds(4, 300); seed++)
             Search(seed);
     }
 

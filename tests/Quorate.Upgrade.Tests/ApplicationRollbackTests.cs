@@ -24,7 +24,7 @@ public sealed class ApplicationRollbackTests(ITestOutputHelper output) : IDispos
         }
     }
 
-    [Theory, NewestRelease]
+    [Theory, NewestRelease, Trait("Tier", "Full")]
     public void Embedded_members_are_upgraded_and_rolled_back_with_their_application(string release)
     {
         using var directory = new TemporaryDirectory();

@@ -58,7 +58,7 @@ public class ConsoleBenchTests
         Assert.Equal(menu.Except(["manual"]).ToHashSet(), views.Select(view => view.Fragment.Split('?')[0]).ToHashSet());
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_small_run_reports_every_view()
     {
         string[] arguments =

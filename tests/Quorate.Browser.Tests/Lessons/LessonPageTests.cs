@@ -168,7 +168,7 @@ public sealed class LessonPageTests(LessonServer server) : IClassFixture<LessonS
         }
     }
 
-    [NeedsFact(Needs.Chromium)]
+    [NeedsFact(Needs.Chromium), Trait("Tier", "Full")]
     public async Task Exported_pages_play_from_files_and_offer_no_actions()
     {
         using var directory = new TemporaryDirectory();

@@ -35,7 +35,7 @@ public sealed class PictureTests(LessonServer server) : IClassFixture<LessonServ
         """;
 
     [NeedsTheory(Needs.Chromium)]
-    [InlineData(1366, 768, "en-US"), InlineData(390, 700, "zh-CN")]
+    [FullData(1366, 768, "en-US"), InlineData(390, 700, "zh-CN")]
     public async Task Every_lesson_fits_the_screen(int width, int height, string locale)
     {
         await using var tab = await ConsoleTab.OpenAsync(server.Address, locale);

@@ -13,7 +13,7 @@ public sealed class DamagedDirectoryTests(ITestOutputHelper output)
     private const int StartsAtOnce = 8;
 
     [Theory]
-    [InlineData("restore"), InlineData("serve, killed")]
+    [FullData("restore"), InlineData("serve, killed")]
     [FullData("serve"), FullData("serve --storage mapped"), FullData("serve --members"), FullData("serve --join")]
     [FullData("serve --import"), FullData("restore --members"), FullData("restore, serve --join"), FullData("restore, serve")]
     [FullData("recover --data"), FullData("recover --data, serve --join"), FullData("recover --group")]

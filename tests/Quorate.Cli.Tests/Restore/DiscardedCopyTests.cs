@@ -32,7 +32,7 @@ public sealed class DiscardedCopyTests : RunningInstances
         Assert.Matches(@"refused for 60\d s", FindWait());
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task The_printed_steps_bring_back_a_discarded_copy_with_higher_tokens()
     {
         void Share(QuorateOptions o) => o.BackupDirectory = _cluster.PathOf("backups");

@@ -60,7 +60,7 @@ public sealed class RunningRecoveryTests : RunningInstances
     [
         Theory,
         InlineData("raft", "listed"),
-        InlineData("raft", "empty"),
+        FullData("raft", "empty"),
         FullData("zab", "sent"),
         FullData("zab", "empty"),
         FullData("multi-paxos", "empty")

@@ -8,7 +8,7 @@ namespace Quorate.Cli.Tests.Secrets;
 [Trait("Tier", "Slow")]
 public sealed class SecretChangeTests
 {
-    [Theory, InlineData("secret"), InlineData("clusterSecret"), InlineData("certificates"), InlineData("nothing")]
+    [Theory, InlineData("secret"), FullData("clusterSecret"), FullData("certificates"), InlineData("nothing")]
     public async Task Members_and_their_own_clients_reach_each_other_after_every_restart(string from)
     {
         using var authority = new Authority();

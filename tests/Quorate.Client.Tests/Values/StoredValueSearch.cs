@@ -10,7 +10,7 @@ public sealed class StoredValueSearch(MemberFixture member) : IClassFixture<Memb
     public Task A_changed_type_keeps_its_data_or_is_reported() =>
         SearchClients.JudgeAsync(
             member.Address,
-            TypeGenerator.Generate((int)Amounts.Seeds(45, 900), MemberKind.PlainData).Where(change => change.Change != Change.AddView),
+            TypeGenerator.Generate((int)Amounts.Seeds(27, 900), MemberKind.PlainData).Where(change => change.Change != Change.AddView),
             JudgeAsync<object, object>,
             type => type
         );

@@ -136,7 +136,7 @@ public sealed class MisbehavingHostTests
         await AssertRecoversAsync(application, other, "a");
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_continuing_leak_of_descriptors_is_logged_and_does_not_abort_an_idle_application()
     {
         await using var cluster = await StartAsync();

@@ -62,7 +62,7 @@ public sealed class SmallHeapTests
             await cluster.CallAsync(async () => Assert.Equal(1, await map.CountAsync()));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task Deleted_gossip_values_of_growing_sizes_are_released()
     {
         await using var cluster = new SmallCluster(1);

@@ -39,7 +39,7 @@ public sealed class MembershipTests
         await third.UntilLevelAsync("warning", "partition 3 has no leader");
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_cluster_grows_from_three_members_to_five_and_shrinks_again_without_emptying_a_directory()
     {
         using var cluster = Procedures.StartCluster(3);

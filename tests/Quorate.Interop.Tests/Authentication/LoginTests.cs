@@ -35,7 +35,7 @@ public sealed class LoginTests : IDisposable
 
     public void Dispose() => Directory.Delete(_directory, true);
 
-    [NeedsFact(Needs.CommandLineJava)]
+    [NeedsFact(Needs.CommandLineJava), Trait("Tier", "Full")]
     public async Task Java_logs_in_where_authentication_is_required_and_the_record_replays()
     {
         string secure = $"127.0.0.1:{Ports.Free()}";

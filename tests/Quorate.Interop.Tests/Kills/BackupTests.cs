@@ -11,7 +11,7 @@ public sealed class BackupTests
     private const string Groups = "groups=raft=2,paxos=1:multi-paxos,backed=1:primary-backup,cache=1:storage=memory";
     private static readonly string[] s_groups = ["default", "raft", "paxos", "backed", "cache"];
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_second_recovery_of_one_copy_issues_tokens_above_the_given_one_in_every_group()
     {
         using var all = ProcessCluster.Start(1, s_setting with { Settings = [Groups] });

@@ -39,7 +39,7 @@ public sealed class ReadOnlyTests : IDisposable
     }
 
     /// <summary>ZooKeeper differs: it gives such clients a new session.</summary>
-    [NeedsFact(Needs.ZooKeeper | Needs.Kazoo)]
+    [NeedsFact(Needs.ZooKeeper | Needs.Kazoo), Trait("Tier", "Full")]
     public void Readers_that_were_connected_keep_their_sessions_through_the_outage()
     {
         CreateNodes(null).Dispose();

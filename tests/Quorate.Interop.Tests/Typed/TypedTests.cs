@@ -65,7 +65,7 @@ public sealed class TypedTests
     /// One process holds a thousand locks, and another waits for each. The wall clocks of a follower and of the leader jump by minutes and
     /// hours, and no lock ends early. When the holder is killed while the clocks are wrong, all locks are released.
     /// </summary>
-    [NeedsFact(Needs.FakeTime)]
+    [NeedsFact(Needs.FakeTime), Trait("Tier", "Full")]
     public void Jumps_of_wall_clocks_neither_end_nor_extend_a_thousand_locks()
     {
         const int Locks = 1000;

@@ -11,7 +11,7 @@ public class AssignmentSimulationTests
     public void Every_key_has_one_owner_and_moves_only_when_it_must(string protocol, ulong firstSeed)
     {
         var violations = new List<string>();
-        for (ulong seed = firstSeed; seed < firstSeed + Amounts.Seeds(2, 100); seed++)
+        for (ulong seed = firstSeed; seed < firstSeed + Amounts.Seeds(1, 100); seed++)
             if (Record.Exception(new AssignmentSimulation(protocol, seed).Run) is { } failure)
                 violations.Add($"seed {seed}: {(failure is BreachException ? failure.Message : failure.ToString())}");
         Assert.True(violations is [], string.Join('\n', violations));

@@ -27,7 +27,7 @@ public class StalledDiskTests
         cluster.AwaitWrites(20);
     }
 
-    [Theory, InlineData("raft", true), InlineData("raft", false), FullData("multi-paxos", true), FullData("zab", true)]
+    [Theory, InlineData("raft", true), FullData("raft", false), FullData("multi-paxos", true), FullData("zab", true)]
     public void A_member_whose_disk_stalls_counts_as_a_copy_of_no_partition(string protocol, bool writesToRoot)
     {
         var cluster = Form(protocol);

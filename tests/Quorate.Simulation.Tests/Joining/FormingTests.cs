@@ -32,7 +32,7 @@ public class FormingTests
     }
 
     /// <summary>Each instance finds the earlier ones and a random part of the later ones, and some fail at random moments.</summary>
-    [Theory, InlineData(12, 6), FullData(12, 300), FullData(200, 1)]
+    [Theory, InlineData(12, 3), FullData(12, 300), FullData(200, 1)]
     public void Partial_discovery_and_kills_give_one_cluster(int instances, int seeds)
     {
         for (int seed = 1; seed <= seeds; seed++)

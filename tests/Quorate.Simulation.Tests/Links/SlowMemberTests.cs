@@ -51,7 +51,7 @@ public class SlowMemberTests
 
     [Theory]
     [InlineData("raft", 0), FullData("zab", 0), FullData("multi-paxos", 0), FullData(GroupRow.PrimaryBackup, 0)]
-    [InlineData("totem", 0), InlineData("pbft", 0), FullData("totem", 5), InlineData("pbft", 12), InlineData(GroupRow.PrimaryBackup, 20)]
+    [InlineData("totem", 0), InlineData("pbft", 0), FullData("totem", 5), FullData("pbft", 12), InlineData(GroupRow.PrimaryBackup, 20)]
     [FullData("raft", 200), InlineData("zab", 200), FullData("multi-paxos", 200), FullData(GroupRow.PrimaryBackup, 200)]
     public void A_member_catches_up_with_one_snapshot_while_writes_take_three_quarters_of_its_link(string protocol, int delayMillis) =>
         CatchUp(WithSmallSnapshots(protocol, seed: 1), Keys, delayMillis);

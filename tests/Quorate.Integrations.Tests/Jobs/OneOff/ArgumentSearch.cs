@@ -15,11 +15,11 @@ public sealed class ArgumentSearch : JobHost
     private const string Job = "[QuorateJobName(\"Job\")] public sealed record Job(Value Value) : IQuorateJobArguments;";
 
     [Fact]
-    public Task A_changed_type_keeps_its_meaning_or_is_reported() => SearchAsync((int)Amounts.Seeds(90, 1800), MemberKind.PlainData);
+    public Task A_changed_type_keeps_its_meaning_or_is_reported() => SearchAsync((int)Amounts.Seeds(36, 1800), MemberKind.PlainData);
 
     [Fact]
     public Task An_object_arrives_or_is_reported() =>
-        SearchAsync((int)Amounts.Seeds(90, 1800), [.. MemberKind.Objects.SelectMany(static kind => new[] { kind, MemberKind.Number })]);
+        SearchAsync((int)Amounts.Seeds(36, 1800), [.. MemberKind.Objects.SelectMany(static kind => new[] { kind, MemberKind.Number })]);
 
     [Fact]
     public Task A_change_inside_a_member_is_reported_unless_it_is_harmless()

@@ -9,7 +9,7 @@ public sealed class BacklogTests : LetterHost
     private const int Waiting = 100_000;
 
     /// <summary>The ids alone have 3.2 MB, so any listing exceeds the limit. Counting a map would scan it on the member.</summary>
-    [Theory, InlineData(false), FullData(true)]
+    [Theory, InlineData(false), InlineData(true), Trait("Tier", "Full")]
     public async Task Nothing_lists_or_counts_100_000_waiting_jobs(bool areDue)
     {
         var filler = Jobs.InScope("backlog");

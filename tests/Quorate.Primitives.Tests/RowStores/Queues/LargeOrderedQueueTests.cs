@@ -65,7 +65,7 @@ public sealed class LargeOrderedQueueTests
         Assert.False(large.QueueRows().TryGetFrom([], out _));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_change_of_the_policy_releases_all_blocked_keys()
     {
         var partition = Loaded(2 * Many, static i => Entry(i < Many ? TaggedEntry.BlockingItem : TaggedEntry.Item, i % Many));
