@@ -89,12 +89,23 @@ internal static class Preloading
         RuntimeHelpers.RunClassConstructor(type.TypeHandle);
     }
 
+    /// <summary>
+    /// The first lookup of one of the runtime's messages initializes <see cref="Type"/>, which JSON and reflection need. It would otherwise
+    /// happen on a full heap, when a cancellation that could not allocate creates its exception.
+    /// </summary>
+    private static void InitializeExceptionMessages()
+    {
+        Headroom.Require();
+        GC.KeepAlive(new AggregateException().Message);
+    }
+
     /// <summary>Most initializers are those that the compiler generates for lambdas.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "What the trimmer has removed is never needed.")]
     private static void InitializeTypes()
     {
         try
         {
+            InitializeExceptionMessages();
             foreach (var assembly in new[] { typeof(Preloading).Assembly, typeof(Wire.TypedFrames).Assembly, typeof(Instant).Assembly })
                 Array.ForEach(assembly.GetTypes(), Initialize);
         }

@@ -20,19 +20,19 @@ public sealed class MisbehavingHostTests
     [InlineData(Misbehavior.NoMemory | Misbehavior.NoDescriptors | Misbehavior.BlockedPool | Misbehavior.BlockedLogger)]
     public Task A_loss_is_reported_under_other_combinations(Misbehavior misbehavior) => LoseAndRecoverAsync(misbehavior);
 
-    /// <summary>The allocation that fails first varies. Without headroom, it is in a type's initializer in one client of 50.</summary>
+    /// <summary>The allocation that fails first varies, and can be in a type's initializer. Each heap is released at another time.</summary>
     [Fact, Trait("Tier", "Full")]
-    public async Task Each_of_many_clients_reconnects_after_a_full_heap()
+    public async Task Each_of_many_clients_recovers_from_a_full_heap()
     {
         int aborted = 0;
         for (int round = 0; round < 25; round++)
-            aborted += await TryLoseAndRecoverAsync([.. Enumerable.Repeat(Misbehavior.NoMemory, 6)], AssertReconnectsAsync) ? 0 : 1;
+            aborted += await TryLoseAndRecoverAsync([.. Enumerable.Repeat(Misbehavior.NoMemory, 6)], RecoverLaterAsync) ? 0 : 1;
         Assert.InRange(aborted, 0, 15);
 
-        static async Task AssertReconnectsAsync(TestApplication application, QuorateClient other, string name)
+        static async Task RecoverLaterAsync(TestApplication application, QuorateClient other, string name)
         {
-            await application.MisbehaveAsync(Misbehavior.None);
-            await application.Process.WaitUntilAsync(() => application.Process.Error.Split("ClientConnected").Length > 2);
+            await Task.Delay(300 * int.Parse(name));
+            await AssertRecoversAsync(application, other, name);
         }
     }
 
