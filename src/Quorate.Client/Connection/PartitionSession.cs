@@ -43,6 +43,7 @@ internal sealed class PartitionSession
         _calls = new OpenCalls(this);
         Partition = settings.Partition;
         Core = new ClientCore(driver.Network, settings, log) { OnBroken = Fail };
+        Core.RehearseLoss();
         if (driver.TryAdd(this))
             return;
         Core.Close();

@@ -165,7 +165,7 @@ internal sealed class SessionDriver : ILoopClient
         if (ClientThreads.Losses.HasPending)
             return; // ending the old sessions would release grants whose holders have not been notified
         if (!ClientShortage.CanAllocate())
-            return; // the restart and the callers that it wakes could run out of memory in a type's initializer (hosts.md §3)
+            return; // the runtime aborts if a caller that the restart wakes cannot record its exception (hosts.md §3)
         _sockets.Dispose();
         Network.Abort();
         foreach (var session in _sessions)

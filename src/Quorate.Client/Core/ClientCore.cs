@@ -167,6 +167,18 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
             _session.Close();
     }
 
+    /// <summary>
+    /// Handles a loss on a new core, where that has no effect. It initializes the generic types that a real loss needs, which could
+    /// otherwise fail permanently on a full heap (hosts.md §3).
+    /// </summary>
+    public void RehearseLoss()
+    {
+        ISessionOwner owner = this;
+        owner.OnConnectionLost("");
+        owner.OnSessionLost();
+        Routes.QueryAgain();
+    }
+
     void IConnectionOwner.OnConnected(Connection connection)
     {
         NextWake = 0;

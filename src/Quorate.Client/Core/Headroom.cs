@@ -1,6 +1,9 @@
 namespace Quorate.Client.Core;
 
-/// <summary>Protects code that may run a type's initializer. If that runs out of memory, the type stays unusable (hosts.md §3).</summary>
+/// <summary>
+/// Protects code that may run a type's initializer or wake a caller. If that runs out of memory, the type stays unusable, or the runtime
+/// aborts (hosts.md §3).
+/// </summary>
 internal static class Headroom
 {
     private const int Bytes = 8 * 1024;
