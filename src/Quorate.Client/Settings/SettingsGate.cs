@@ -114,6 +114,7 @@ internal sealed class SettingsGate(IServiceCollection registered, IServiceProvid
             {
                 string reason = $"The start fails, because the host's StartupTimeout of {StartupTimeout} has passed. {rejection}";
                 _log.Value.Log(LogEvent.Setting, Severity.Warning, reason); // the host of .NET 11 replaces the exception
+                _log.Value.FlushAsync().GetAwaiter().GetResult(); // the process may exit next
                 throw new OperationCanceledException(reason);
             }
             if (_starting.Elapsed >= remindAt)
