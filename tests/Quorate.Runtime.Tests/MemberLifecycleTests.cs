@@ -33,7 +33,7 @@ public class MemberLifecycleTests
                 (expected, expected >= Released, input == DiskWillNotReturn, input == Suspend),
                 (lifecycle.Stage, lifecycle.MustEnd, lifecycle.IsForGood, lifecycle.IsSuspended)
             );
-            Assert.Equal(stage != None || input == StopBegan, lifecycle.HasApplication);
+            Assert.Equal(stage != None || input == StopBegan, lifecycle.HasDrained);
         }
     }
 

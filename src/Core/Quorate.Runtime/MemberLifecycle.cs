@@ -8,7 +8,7 @@ internal enum StopStage : byte
     /// <summary>It is not stopping, or its release announces no stages.</summary>
     None = 0,
 
-    /// <summary>Its application is stopping, and still needs the cluster.</summary>
+    /// <summary>Its application is stopping, and still needs the cluster, or its pod is asking Kubernetes whether it returns.</summary>
     Draining = 1,
 
     /// <summary>Its application has stopped, or it has none.</summary>
@@ -24,7 +24,7 @@ internal enum StopStage : byte
 /// <summary>The inputs of a <see cref="MemberLifecycle"/>, other than the end of its member.</summary>
 internal enum LifecycleInput : byte
 {
-    /// <summary>The stop began while an application is running.</summary>
+    /// <summary>The stop began while an application is running, or in a pod of a StatefulSet.</summary>
     StopBegan,
 
     /// <summary>The application has stopped, or the stop began without one.</summary>
@@ -76,8 +76,8 @@ internal sealed class MemberLifecycle
 
     public StopStage Stage { get; private set; }
 
-    /// <summary>Gets a value indicating whether the stop began before the end of an application.</summary>
-    public bool HasApplication { get; private set; }
+    /// <summary>Gets a value indicating whether the stop began with <see cref="StopStage.Draining"/>.</summary>
+    public bool HasDrained { get; private set; }
 
     /// <summary>Gets a value indicating whether the member will not return with its disk.</summary>
     public bool IsForGood { get; private set; }
@@ -107,7 +107,7 @@ internal sealed class MemberLifecycle
     public void Accept(LifecycleInput input)
     {
         Stage = Next(Stage, input);
-        HasApplication |= Stage == StopStage.Draining;
+        HasDrained |= Stage == StopStage.Draining;
         IsForGood |= input == LifecycleInput.DiskWillNotReturn;
         if (input is LifecycleInput.Suspend or LifecycleInput.Resume)
             IsSuspended = input == LifecycleInput.Suspend;

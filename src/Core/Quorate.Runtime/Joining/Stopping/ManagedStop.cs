@@ -53,9 +53,7 @@ internal sealed class ManagedStop(Instance instance, Member member, ManagedPeers
         IsDeparting
             ? HasDeparted
             : !_persistent.IsUndecided
-                && (
-                    !Lifecycle.HasApplication || peers.KeepQuorum || !WaitsForApplications(_begunAt + instance.Settings.LeaveTimeoutMicros)
-                );
+                && (!Lifecycle.HasDrained || peers.KeepQuorum || !WaitsForApplications(_begunAt + instance.Settings.LeaveTimeoutMicros));
 
     public void Poll(long now, ClusterConfiguration configuration)
     {
