@@ -27,7 +27,7 @@ public sealed class ChartJoinTests
         Assert.Contains(expected, output + error, StringComparison.Ordinal);
     }
 
-    [NeedsFact(Needs.Helm | Needs.Namespaces | Needs.Python), Trait("Tier", "Full")]
+    [NeedsFact(Needs.Helm | Needs.Namespaces | Needs.Python)]
     public void Changing_the_replicas_is_enough_to_scale()
     {
         var pods = Pods($"{Join},{WithSecret},replicas=4");
