@@ -116,12 +116,16 @@ public sealed class VoterCountTests : IAsyncLifetime
         await _cluster.WaitUntilReadyAsync(members);
         await members[0].SetVoterTargetAsync(1);
         await members[0].StopAsync();
-        var listed = _cluster.Start(_cluster.Options("0", 1, $"1={_peers[0]}"));
+        var listed = StartListed(0);
         await _cluster.WaitUntilReadyAsync(listed);
         await listed.AddAsync(2, _peers[1]);
-        members = [listed, _cluster.Start(_cluster.Options("1", 2, $"1={_peers[0]},2={_peers[1]}"))];
-        await _cluster.WaitUntilAsync(async () => await Record.ExceptionAsync(() => listed.PromoteAsync(2)) is null);
-        await _cluster.WaitUntilAsync(() => listed.QueryAsync(static m => m.Groups!.Catalog.VoterTarget.Voters == 2, default));
+        members = [listed, StartListed(1)];
+        await _cluster.WaitUntilAsync(async () =>
+        {
+            // It is refused until the learner has caught up, and can take effect although it fails.
+            _ = await Record.ExceptionAsync(() => listed.PromoteAsync(2));
+            return await listed.QueryAsync(static m => m.Groups!.Catalog.VoterTarget.Voters == 2, default);
+        });
         await Task.WhenAll(members.Select(static member => member.StopAsync()));
 
         members = [Start(0, voters: 1), Start(1, voters: 1)];
@@ -144,6 +148,15 @@ public sealed class VoterCountTests : IAsyncLifetime
 
         Assert.Null(await old.Ended);
         await _cluster.WaitUntilAsync(async () => await successor.StatusAsync() is { Role: "standalone", Serving: true });
+    }
+
+    /// <summary>Starts a member whose list has itself and the members before it.</summary>
+    private QuorateMember StartListed(int index)
+    {
+        string members = string.Join(',', _peers.Take(index + 1).Select(static (peer, i) => $"{i + 1}={peer}"));
+        var options = _cluster.Options($"{index}", index + 1, members);
+        options.ElectionTimeoutMs = EmbeddedCluster.ElectionTimeoutMs;
+        return _cluster.Start(options);
     }
 
     private QuorateMember Start(int index, int voters)
