@@ -220,6 +220,7 @@ public sealed partial class ManyConnectionsTests
         first.Send("x"u8);
         TestHost.ReadAll(first, 1);
         using var second = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = 5000 };
+        using var pool = new FixedThreadPool();
         long turns;
         try
         {
